@@ -115,7 +115,7 @@ const layers: readonly {
   {
     layer: 'managers',
     files:
-      /^web\/kernel\/(dispatcher|uri-manager|security-manager|traffic-allowance|core-services|network\/.*)(\.ts)?$/,
+      /^web\/kernel\/(dispatcher|uri-manager|security-manager|core-services|network\/.*)(\.ts)?$/,
     uses: ['lib', 'runtime', 'protocol', 'platform'],
   },
   {

@@ -5,7 +5,6 @@ import * as v from 'valibot';
 import { hexOf } from './lib/bytes/bytes.ts';
 import type { PeerId } from './lib/ids.ts';
 import { failure, FaultError, success, type Outcome } from './lib/outcome.ts';
-import { encodeWire } from './lib/encoding/wire-codec.ts';
 import { parse } from './lib/encoding/fast-validate.ts';
 import {
   bufferBytesMax,
@@ -138,6 +137,7 @@ export class Dispatcher {
       scope,
       platform: { ...this.platform, clock: scope },
       expiryClock: this.#expiryClock,
+      traffic: this.security.traffic,
       watch: (contract, publication, listener, options) =>
         scope.adopt(bus.watch(contract, publication, listener, options)),
       publish: (publication, body) => this.#publish(`${name}/${publication}`, body),
@@ -274,7 +274,9 @@ export class Dispatcher {
     }
     if (this.#remote === undefined)
       return failure('unreachable', 'This tab runs alone: no network binding is loaded.');
-    return this.#remote.send(peer, message);
+    const direction = buffers.length > 0 ? 'upload' : 'download';
+    const approval = options.isForOthers ? this.security.traffic.approve(direction) : undefined;
+    return approval?.ok === false ? approval : this.#remote.send(peer, message);
   }
 
   #message(
@@ -390,8 +392,6 @@ export class Dispatcher {
     const isPublic = operation.access === 'public';
     if (isPublic && sizeOf(call.buffers) > userValueBytesMax)
       return failure('too-large', `A value may have at most ${userValueBytesMax} bytes.`);
-    const traffic = isPublic && !local ? this.security.traffic : undefined;
-    traffic?.charge(0, sizeOf(call.buffers));
     try {
       const handler = (
         service.handlers as Record<
@@ -405,17 +405,16 @@ export class Dispatcher {
           `"${contract.name}" does not serve ${verb} of "${resource}".`,
         );
       const response = await handler(body, call);
-      const answer: Answer =
-        response instanceof WithBuffers
-          ? { body: response.body, buffers: response.buffers }
-          : { body: response, buffers: [] };
-      if (traffic !== undefined) {
-        // Concurrent reads were all approved before any was charged. A read can still be refused.
-        const again = verb === 'get' ? this.security.approveMessage(from, operation) : approval;
-        if (!again.ok) return again;
-        traffic.charge(sizeOf([encodeWire(answer.body), ...answer.buffers]), 0);
-      }
-      return success(answer);
+      const answer = response instanceof WithBuffers ? response : new WithBuffers(response, []);
+      // A read can still be refused once it is done, unlike a write.
+      const isForOthers =
+        identity !== this.self.identity &&
+        (answer.options.isForOthers ?? (isPublic && !operation.isUnmetered && verb === 'get'));
+      return success({
+        body: answer.body,
+        buffers: answer.buffers,
+        ...(isForOthers && { isForOthers }),
+      });
     } catch (error) {
       if (error instanceof FaultError) return failure(error.code, error.message, error.subcode);
       this.platform.report('bug', `${contract.name}: ${verb} ${resource} threw`, error);

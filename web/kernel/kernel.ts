@@ -18,7 +18,6 @@ import type { Cancel, Platform } from './platform.ts';
 import { abuseContract } from './protocol/contracts/abuse.ts';
 import { networkClient } from './clients/network.ts';
 import { networkContract } from './protocol/contracts/network.ts';
-import { resourcesContract } from './protocol/contracts/resources.ts';
 import { SecurityManager } from './security-manager.ts';
 import {
   retiredServices,
@@ -159,7 +158,7 @@ class Boot {
     });
   }
 
-  /** Resolves with the kernel's own bus, once the deny list and the traffic limits are in force. */
+  /** Resolves with the kernel's own bus, once the deny list is in force. */
   async #startServices(
     names: readonly string[],
     dispatcher: Dispatcher,
@@ -171,10 +170,6 @@ class Boot {
     }
     const bus = dispatcher.bus('kernel');
     this.#stops.push({ what: 'deny list', stop: enforceDenyList(bus, security) });
-    this.#stops.push({
-      what: 'traffic limits',
-      stop: bus.watch(resourcesContract, 'state', (state) => security.traffic.update(state)),
-    });
     return success(bus);
   }
 

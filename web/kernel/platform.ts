@@ -384,6 +384,10 @@ export interface Sandbox {
     onProgress: (progress: Transfer) => void,
     fromPeers?: () => Promise<void>,
   ): Promise<Outcome<unknown>>;
+  /** How much `fetchEngine` would download. */
+  missingEngineBytes?(runtime: Runtime): Promise<number>;
+  /** Reports the size of everything that it downloads from the site. */
+  watchDownloads?(listener: (bytes: number) => void): Cancel;
   /** Undefined if the runtime needs no download, or each tab is to get it from the site. */
   sharedEngine?(runtime: Runtime): SharedEngine | undefined;
   /** Undefined in other browsers. */

@@ -2,7 +2,7 @@
 import { failure, success, type Outcome } from './lib/outcome.ts';
 import type { IdentityId, PeerId } from './lib/ids.ts';
 import type { Operation } from './protocol/contract.ts';
-import { TrafficAllowance } from './traffic-allowance.ts';
+import { TrafficAllowance } from './lib/traffic-allowance.ts';
 
 /** The sender's name in the header of every request that a user's program makes. */
 export const userSender = 'user';
@@ -57,8 +57,9 @@ export class SecurityManager {
         'refused',
         'This identity is blocked in this network. Ask the operator of the site.',
       );
-    const refusal = access === 'public' && !isUnmetered ? this.traffic.refusal() : undefined;
-    return refusal === undefined ? success(undefined) : failure('refused', refusal);
+    if (access !== 'public' || isUnmetered) return success(undefined);
+    const upload = this.traffic.approve('upload');
+    return upload.ok ? this.traffic.approve('download') : upload;
   }
 }
 

@@ -1,6 +1,7 @@
 // The interface of a service and of its context. Services reach each other only through the bus.
 import type { GroupId, IdentityId, PeerId } from './lib/ids.ts';
 import type { Outcome } from './lib/outcome.ts';
+import type { TrafficAllowance } from './lib/traffic-allowance.ts';
 import type { Cancel, Platform } from './platform.ts';
 import type { Contract, PublicationOf, ReplyOf, RequestOf } from './protocol/contract.ts';
 import type { Answer, Verb } from './protocol/transport/message.ts';
@@ -28,6 +29,8 @@ export class WithBuffers<T> {
   constructor(
     readonly body: T,
     readonly buffers: readonly Uint8Array[],
+    /** As in `AskOptions`. */
+    readonly options: { readonly isForOthers?: boolean } = {},
   ) {}
 }
 type MaybePromise<T> = T | Promise<T>;
@@ -52,6 +55,8 @@ export interface AskOptions {
   readonly timeoutMs?: number;
   readonly path?: readonly string[];
   readonly trace?: string;
+  /** The call moves other people's data, so it is refused beyond the donor's traffic limits. */
+  readonly isForOthers?: boolean;
 }
 
 export interface Self {
@@ -123,6 +128,7 @@ export interface ServiceContext<C extends Contract> extends ScopedBus {
   /** Its clock is `scope`, so no timer of the service outlives it. */
   readonly platform: Platform;
   readonly expiryClock: ExpiryClock;
+  readonly traffic: TrafficAllowance;
   publish<P extends keyof C['publishes'] & string>(publication: P, body: PublicationOf<C, P>): void;
 }
 

@@ -32,6 +32,7 @@ export class EngineDownload implements SharedEngine {
   constructor(
     engine: SiteEngine,
     private readonly currentPaths: readonly string[],
+    private readonly onDownloaded: (bytes: number) => void,
   ) {
     this.#files = filesOf(engine);
     this.id = this.#files.map(({ sha256 }) => sha256.slice(0, 12)).join('');
@@ -78,6 +79,12 @@ export class EngineDownload implements SharedEngine {
     return !cached.includes(undefined);
   }
 
+  async missingBytes(): Promise<number> {
+    const missingOf = async (file: EngineFile) =>
+      (await cachedFile(file.path)) ? 0 : file.bytes - (this.#partial.get(file)?.doneBytes ?? 0);
+    return sum(await Promise.all(this.#files.map(missingOf)));
+  }
+
   missingSegments(): number[] {
     return [...this.#segments.keys()].filter((at) => {
       const { file, index } = this.#segments[at]!;
@@ -114,6 +121,7 @@ export class EngineDownload implements SharedEngine {
     if (partial.firstGap < file.bytes)
       for await (const chunk of download.chunks()) {
         partial.write(download.doneBytes - chunk.length, chunk);
+        this.onDownloaded(chunk.length);
         this.#reportProgress?.();
       }
     if (hexOf(new Uint8Array(await crypto.subtle.digest('SHA-256', partial.bytes))) !== sha256) {

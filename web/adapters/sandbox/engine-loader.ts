@@ -5,7 +5,7 @@ import { SharedTransfers } from '../../kernel/lib/async/shared-transfers.ts';
 import type { Transfer } from '../../kernel/lib/jobs/activity.ts';
 import type { Runtime } from '../../kernel/lib/jobs/runtimes.ts';
 import { failure, success, type Outcome } from '../../kernel/lib/outcome.ts';
-import type { SharedEngine } from '../../kernel/platform.ts';
+import type { Cancel } from '../../kernel/platform.ts';
 import type { EngineFiles } from '../../kernel/protocol/sandbox/frame-messages.ts';
 import type { EngineFile, EngineIndex, SiteEngine } from '../../data/http/engine-index.ts';
 import { EngineDownload, filesOf } from './engine-download.ts';
@@ -15,17 +15,27 @@ type ReportProgress = (progress: Transfer) => void;
 export class EngineLoader {
   readonly #engines = new SharedTransfers<Runtime, EngineFiles, Transfer>(Infinity);
   readonly #downloads: ReadonlyMap<SiteEngine, EngineDownload>;
+  readonly #listeners = new Set<(bytes: number) => void>();
 
   constructor(private readonly index: EngineIndex) {
     const engines = Object.values(index).filter((engine) => typeof engine === 'object');
     const paths = engines.flatMap(filesOf).map(({ path }) => path);
-    this.#downloads = new Map(engines.map((engine) => [engine, new EngineDownload(engine, paths)]));
+    const onDownloaded = (bytes: number) => this.#listeners.forEach((listen) => listen(bytes));
+    this.#downloads = new Map(
+      engines.map((engine) => [engine, new EngineDownload(engine, paths, onDownloaded)]),
+    );
   }
 
   /** Returns the engine that peers may read, or undefined for a runtime that needs no download. */
-  shared(runtime: Runtime): SharedEngine | undefined {
+  shared(runtime: Runtime): EngineDownload | undefined {
     const engine = this.index[runtime];
     return typeof engine === 'object' ? this.#downloads.get(engine) : undefined;
+  }
+
+  /** Reports the size of each chunk that comes from the site. */
+  watchDownloads(listener: (bytes: number) => void): Cancel {
+    this.#listeners.add(listener);
+    return () => void this.#listeners.delete(listener);
   }
 
   /** Loads a runtime's engine. Its files are undefined if it is built into the sandbox page. */

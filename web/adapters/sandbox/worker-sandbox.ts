@@ -192,6 +192,9 @@ export function workerSandbox(options: WorkerSandboxOptions): Sandbox {
       const refusal = wasm && runtime !== 'js' ? await refusalOf(wasm) : undefined;
       return refusal ?? engineLoader.load(runtime, onProgress, fromPeers);
     },
+    missingEngineBytes: async (runtime) =>
+      (await engineLoader.shared(runtime)?.missingBytes()) ?? 0,
+    watchDownloads: (listener) => engineLoader.watchDownloads(listener),
     webKit: () => wasm && supportOf(wasm),
     sharedEngine: (runtime) => (options.sharesEngines ? engineLoader.shared(runtime) : undefined),
     allowGrace: (on) => process.allowGrace(on),

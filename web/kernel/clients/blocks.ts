@@ -34,6 +34,7 @@ export const blocksClient = createClient(blocksContract, {
   requestSeededSegment: ['seeds', 'lookup'],
   cacheSegment: ['distribution', 'insert'],
   distributeSegment: ['distribution', 'create'],
+  countMissingBytes: ['segments', 'query'],
   readSegment: ['segments', 'get'],
   proxyManifest: ['proxy', 'lookup'],
   proxySegment: ['proxy', 'get'],

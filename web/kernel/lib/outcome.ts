@@ -15,7 +15,10 @@ export type FaultCode =
   | 'internal'; // a bug: reported, never thrown across a service
 
 /** Narrows a code, for the callers that must tell its causes apart. */
-export type FaultSubcode = 'job-expired' | 'job-quota'; // too many jobs, as opposed to a passing overload
+export type FaultSubcode =
+  | 'job-expired'
+  | 'job-quota' // too many jobs, as opposed to a passing overload
+  | 'traffic-limit';
 
 export interface Fault {
   readonly code: FaultCode;

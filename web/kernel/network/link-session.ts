@@ -9,6 +9,7 @@ import { totalLength } from '../lib/bytes/buffer-list.ts';
 import { concatBytes } from '../lib/bytes/bytes.ts';
 import { failure, type Fault } from '../lib/outcome.ts';
 import { parse } from '../lib/encoding/fast-validate.ts';
+import type { TrafficAllowance } from '../lib/traffic-allowance.ts';
 import { TokenBucket } from '../lib/async/token-bucket.ts';
 import {
   bufferBytesMax,
@@ -75,6 +76,7 @@ export interface LinkSessionHost {
   readonly calls: RpcCalls;
   readonly budget: InboundBudget;
   readonly rate: InboundRate;
+  readonly traffic: TrafficAllowance;
   closed(session: LinkSession, reason: LinkEnd): void;
   /** A relay frame and its buffers have arrived. */
   relay(session: LinkSession, frame: RelayFrame, buffers: readonly Uint8Array[]): void;
@@ -162,12 +164,12 @@ export class LinkSession implements FrameCarrier {
     const { clock } = this.host.platform;
     proven.listen(
       (message) => {
-        this.bytesIn += message.length;
+        this.#countIn(message.length);
         this.#heardAt = clock.now();
         if (this.#state !== 'closed') this.#control.receive(message);
       },
       (message) => {
-        this.bytesIn += message.length;
+        this.#countIn(message.length);
         this.#dataIn += message.length;
         this.#dataAt = clock.now();
         this.host.rate.add(message.length);
@@ -179,6 +181,20 @@ export class LinkSession implements FrameCarrier {
         this.#inbound.receive(message);
       },
     );
+  }
+
+  #countIn(bytes: number): void {
+    this.bytesIn += bytes;
+    this.host.traffic.count('download', bytes);
+  }
+
+  #countOut(bytes: number): void {
+    this.bytesOut += bytes;
+    this.host.traffic.count('upload', bytes);
+  }
+
+  get unsentBytes(): number {
+    return this.#outboundData?.unsentBytes ?? 0;
   }
 
   /** protocol/contracts/network.ts, transfers. */
@@ -277,7 +293,7 @@ export class LinkSession implements FrameCarrier {
     }
     const sent = this.#control.send(bytes);
     if (!sent.ok) return sent.fault;
-    this.bytesOut += bytes.length;
+    this.#countOut(bytes.length);
     if (frame.t !== 'neighbours') this.#usedAt = this.host.platform.clock.now();
     return undefined;
   }
@@ -311,7 +327,7 @@ export class LinkSession implements FrameCarrier {
       this.link.data,
       () => clock.now(),
       (bytes) => {
-        this.bytesOut += bytes;
+        this.#countOut(bytes);
         this.#dataOut += bytes;
         this.#usedAt = clock.now();
       },

@@ -116,10 +116,12 @@ export class NetworkManager implements RemoteSender {
   #state: 'new' | 'running' | 'stopped' = 'new';
 
   constructor(private readonly options: NetworkManagerOptions) {
-    this.#calls = new RpcCalls(options.platform, options.self, options.deliver, () =>
+    const { traffic } = options.security;
+    traffic.queuedBytes = () => [...this.#all].reduce((sum, link) => sum + link.unsentBytes, 0);
+    this.#calls = new RpcCalls(options.platform, options.self, traffic, options.deliver, () =>
       options.transferring?.(),
     );
-    this.#relay = new Relay(options.platform, options.self, this.#calls, (peer) =>
+    this.#relay = new Relay(options.platform, options.self, traffic, this.#calls, (peer) =>
       this.#sessions.get(peer),
     );
     this.#inboundRate = new InboundRate(options.platform.clock);
@@ -129,6 +131,7 @@ export class NetworkManager implements RemoteSender {
       calls: this.#calls,
       budget: new InboundBudget(inboundBytesMax),
       rate: this.#inboundRate,
+      traffic,
       closed: (session, reason) => this.#closed(session, reason),
       relay: (session, frame, buffers) => this.#relay.receive(session, frame, buffers),
       unrelayed: (session, counter, fault) => this.#relay.unrelayed(session, counter, fault),

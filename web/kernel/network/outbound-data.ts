@@ -3,6 +3,7 @@
 // So a small transfer is not stuck behind a large one, and equal ones finish one by one, which lets
 // the receiver pipeline its requests. Up to `eagerBytesMax` are sent before the receiver has
 // admitted a transfer.
+import { totalLength } from '../lib/bytes/buffer-list.ts';
 import { dataChunkBytes, dataChunkBytesMin, dataWindowBytesMax, eagerBytesMax } from '../limits.ts';
 import type { Channel } from '../platform.ts';
 import { chunkHeaderBytes, encodeChunk } from '../protocol/transport/frame.ts';
@@ -91,6 +92,13 @@ export class OutboundData {
 
   get idle(): boolean {
     return this.#transfers.size === 0;
+  }
+
+  get unsentBytes(): number {
+    let bytes = 0;
+    for (const { buffers, buffer, offset } of this.#transfers.values())
+      bytes += totalLength(buffers.slice(buffer)) - offset;
+    return bytes;
   }
 
   /** The transfer's eager bytes were accepted or dropped, so others may use that allowance. */

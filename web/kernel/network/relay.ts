@@ -10,11 +10,13 @@ import { decodeWire, encodeWire } from '../lib/encoding/wire-codec.ts';
 import {
   bodyBytesMax,
   callTimeoutMs,
+  inlineBytesMax,
   relayBytesMax,
   relaySendersMax,
   relayTransferMsMax,
   relayWindowFrames,
 } from '../limits.ts';
+import type { TrafficAllowance } from '../lib/traffic-allowance.ts';
 import type { Platform } from '../platform.ts';
 import {
   relaySignedBytes,
@@ -55,6 +57,7 @@ export class Relay {
   constructor(
     private readonly platform: Platform,
     private readonly self: Self,
+    private readonly traffic: TrafficAllowance,
     private readonly calls: RpcCalls,
     private readonly linkTo: (peer: PeerId) => LinkSession | undefined,
   ) {}
@@ -97,7 +100,11 @@ export class Relay {
     }
     if (frame.from !== from.peer)
       return refuse({ code: 'refused', message: 'A message may be relayed only once.' });
-    const to = this.linkTo(frame.to);
+    // Beyond the donor's limits, the sender of data must find another route.
+    const isAllowed =
+      totalLengthOf(buffers) <= inlineBytesMax ||
+      (this.traffic.approve('upload').ok && this.traffic.approve('download').ok);
+    const to = isAllowed ? this.linkTo(frame.to) : undefined;
     if (to === undefined) {
       from.withdrawNeighbour(frame.to);
       return refuse({

@@ -3,6 +3,7 @@
 import type { Caller } from '../security-manager.ts';
 import type { IdentityId, PeerId } from '../lib/ids.ts';
 import { failure, success, type Fault } from '../lib/outcome.ts';
+import type { TrafficAllowance } from '../lib/traffic-allowance.ts';
 import { subcodeOfMessage } from '../protocol/transport/fault-subcodes.ts';
 import { callTimeoutMsMax, relayedRequestsPerPeerMax, requestsPerLinkMax } from '../limits.ts';
 import type { Cancel, Platform } from '../platform.ts';
@@ -90,6 +91,7 @@ export class RpcCalls {
   constructor(
     private readonly platform: Platform,
     private readonly self: Self,
+    private readonly traffic: TrafficAllowance,
     private readonly deliver: (message: Message, from: Caller) => Promise<Reply>,
     private readonly onTransfer: () => void,
   ) {}
@@ -368,8 +370,11 @@ export class RpcCalls {
     late: () => void,
   ): Promise<void> {
     const { carrier } = serving;
-    const reply = await this.#deliver(frame, carrier, buffers, frame.deadline);
+    const handled = await this.#deliver(frame, carrier, buffers, frame.deadline);
     if (this.#serving.get(key) !== serving) return;
+    // The answer is approved and queued in one step, so that the next approval counts it.
+    const approval = handled.ok && handled.value.isForOthers && this.traffic.approve('upload');
+    const reply = approval && !approval.ok ? approval : handled;
     serving.responded = true;
     if (!reply.ok) {
       this.#stopServing(key);

@@ -390,8 +390,20 @@ export const blocksContract = contract({
           pin: v.optional(v.boolean()),
           borrowed: v.optional(v.boolean()),
           shared,
+          /** The read is for donated work, so it ends at the donor's download limit. */
+          isForOthers: v.optional(v.boolean()),
         }),
         v.strictObject({ data: bufferIndex }),
+      ),
+      /** How much of these segments, by default of all, a read would have to download. */
+      query: operation(
+        'local',
+        v.strictObject({
+          object: objectIdSchema,
+          from: v.optional(natural),
+          end: v.optional(natural),
+        }),
+        v.strictObject({ missingBytes: natural }),
       ),
       /** Whether `data` is the segment, judged by the hash in the manifest. */
       lookup: operation(

@@ -146,6 +146,7 @@ const runOutcomeSchema = v.strictObject({
     'died', // no sandbox was available; earlier results are included
     'no-data', // input or code could not be fetched
     'no-engine', // this tab lacks the job's runtime
+    'no-allowance', // its files exceed what the donor may still download today
     'browser-limit', // the next item is left to another browser; earlier results are included
   ]),
   message: text(2_000),
@@ -153,6 +154,8 @@ const runOutcomeSchema = v.strictObject({
   timedOut: v.optional(v.literal(true)),
   /** With 'stopped': it had as many results, or crashes, as one run may have. */
   reachedLimit: v.optional(v.literal(true)),
+  /** With 'no-allowance': the size of those files. */
+  downloadBytes: v.optional(amount),
   /** How long it occupied a worker, regardless of the outcome. Pauses do not count. */
   workerMs: amount,
   /** If it was stopped in the middle of an item: which item, and how long that had run. */

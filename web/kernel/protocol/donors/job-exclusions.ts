@@ -11,6 +11,10 @@ const messages = {
     there: 'This donor allows less memory than the job needs.',
     many: 'not enough memory',
   },
+  'job-traffic': {
+    there: 'The job’s files exceed what is left of this donor’s daily download limit.',
+    many: 'the job’s files exceed what is left of their daily download limit',
+  },
   'other-math': {
     there: 'The job is limited to one browser engine, and this donor’s browser rounds differently.',
     many: 'another browser engine',

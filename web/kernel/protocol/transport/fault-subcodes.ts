@@ -1,6 +1,7 @@
 // A fault frame has no field for a subcode, so these messages stand for theirs on the wire. They
 // are read here and nowhere else. Rewording one needs a new `wireVersion`.
 import type { FaultSubcode } from '../../lib/outcome.ts';
+import { trafficRefusals } from '../../lib/traffic-allowance.ts';
 import {
   ledgerFullMessage,
   tooManyActiveJobsMessage,
@@ -13,6 +14,7 @@ const subcodes = new Map<string, FaultSubcode>([
   [tooManyActiveJobsMessage, 'job-quota'],
   [tooManyJobsMessage, 'job-quota'],
   [ledgerFullMessage, 'job-quota'],
+  ...Object.values(trafficRefusals).map((message) => [message, 'traffic-limit'] as const),
 ]);
 
 export const subcodeOfMessage = (message: string): FaultSubcode | undefined =>

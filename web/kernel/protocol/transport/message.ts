@@ -43,6 +43,8 @@ export interface Message {
 export interface Answer<T = unknown> {
   readonly body: T;
   readonly buffers: readonly Uint8Array[];
+  /** The network manager refuses to send it beyond the donor's upload limit. Never leaves the tab. */
+  readonly isForOthers?: true;
 }
 
 export type Reply = Outcome<Answer>;

@@ -31,6 +31,7 @@ import { Seeder } from './repair/seeder.ts';
 import { SliceStore } from './store/slice-store.ts';
 import { createEvictionPolicy } from './store/eviction-policy.ts';
 import { Swarm } from './read/swarm.ts';
+import { TrafficPolicy } from './traffic-policy.ts';
 import { createUploads } from './upload-tracker.ts';
 
 /** Updated by the service, and read by its components and handlers. */
@@ -61,7 +62,8 @@ export function createBlocksComponents(
     store: () => ownStore,
     storesData: () => (state.donating || isStoreNode) && ownStore !== null,
   };
-  const placer = new SlicePlacer(platform, context, store, members, own);
+  const traffic = new TrafficPolicy(self.identity, context.traffic);
+  const placer = new SlicePlacer(platform, context, store, members, own, traffic);
   const repairObserver = new RepairObserver(
     clock,
     (peer) => holdings.objectsOf(peer),
@@ -97,9 +99,9 @@ export function createBlocksComponents(
   releases.table.isStoredHere = (release) => reclaimer.objectsOf(release).length > 0;
   const inventory = new InventoryTaker(context, store, members);
   const locations = new ObjectLocator(clock, context);
-  const remoteReader = new RemoteGroupReader(platform, context, members, locations);
+  const remoteReader = new RemoteGroupReader(platform, context, members, locations, traffic);
   const announcer = new TrackerAnnouncer(clock, context, store, holdings);
-  const scattered = new ScatteredSliceReader(platform, context, locations, holdings);
+  const scattered = new ScatteredSliceReader(platform, context, locations, holdings, traffic);
   const reader = new ObjectReader(
     platform,
     context,
@@ -108,6 +110,7 @@ export function createBlocksComponents(
     holdings,
     remoteReader,
     scattered,
+    traffic,
     (id) => announcer.onPinned(id),
   );
   const swarm = new Swarm(
@@ -119,6 +122,7 @@ export function createBlocksComponents(
     locations,
     remoteReader,
     reader,
+    traffic,
   );
   const bundles = new ShardBundleCache(platform, store, reader, locations);
   const copier = new ObjectCopier(
@@ -192,6 +196,8 @@ export function createBlocksComponents(
     uploads,
     holdings,
     admission,
+    blocklist,
+    traffic,
     locations,
     remoteReader,
     announcer,

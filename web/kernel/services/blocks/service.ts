@@ -97,6 +97,7 @@ export const blocksService: ServiceFactory<typeof blocksContract> = (context) =>
     if (isLoaded) void reclaimer.sweep();
     admission.sweep();
     reader.sweep();
+    components.traffic.sweep();
     bundles.sweep();
     repairObserver.sweep();
     announcer.refresh();

@@ -144,7 +144,7 @@ export class JobDataSource {
    * is space.
    */
   shared(object: ObjectId): SharedObject {
-    const body = { object, pin: true, borrowed: true, shared: true };
+    const body = { object, pin: true, borrowed: true, shared: true, isForOthers: true };
     return {
       sizes: async () => (await this.#object(object, true)).segments.map((segment) => segment.size),
       parts: async (segment) =>
@@ -205,7 +205,7 @@ export class JobDataSource {
     const reply = unwrap(
       await blocksClient.readSegment(
         this.context,
-        { object, segment, shared },
+        { object, segment, shared, isForOthers: true },
         { timeoutMs: slowTransferMsMax },
       ),
     );

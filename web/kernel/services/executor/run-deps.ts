@@ -7,6 +7,7 @@ import type { InputBatch, JobInput, JobManifest } from '../../protocol/jobs/job-
 import type { SandboxSpan } from '../../protocol/sandbox/sandbox-types.ts';
 import type { Range } from '../../protocol/schemas.ts';
 import type { ItemJoiner, SegmentReader } from '../../formats/input-spans.ts';
+import type { RunInput } from './download-size.ts';
 import type { ItemTimeMeter } from './item-time-meter.ts';
 import type { LoadableJob, SandboxPool } from './sandbox-pool.ts';
 
@@ -21,6 +22,8 @@ export interface RunDeps {
   batches(job: JobId, manifest: JobManifest, range: Range): Promise<readonly InputBatch[]>;
   reader(input: JobInput): SegmentReader;
   joiner(job: JobId, manifest: JobManifest): ItemJoiner;
+  /** What the run would download, if that is more than the donor has left for today. */
+  excessDownload?(manifest: JobManifest, request: RunInput): Promise<number | undefined>;
   /** Fetches the shared files that are needed before the first item. */
   fetchAhead(manifest: JobManifest, onProgress?: (loading: Loading) => void): Promise<void>;
   readonly fetchEngine: Sandbox['fetchEngine'];

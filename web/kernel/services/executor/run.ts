@@ -103,6 +103,7 @@ export class Run {
   #next: number;
   readonly #slot: WorkerSlot;
   #progress: number | null = null;
+  #excessBytes: number | undefined;
   #loading: Loading | undefined;
   /**
    * The earliest time that the current item can have started: with its span, or at the last result.
@@ -171,6 +172,7 @@ export class Run {
       message: message.slice(0, 2_000),
       ...(timedOut && { timedOut }),
       ...(reachedLimit && { reachedLimit }),
+      ...(ended === 'no-allowance' && { downloadBytes: this.#excessBytes }),
       workerMs: this.#slot.workerMs,
       interrupted,
       blobs: this.#collector.finish(),
@@ -375,6 +377,10 @@ export class Run {
   async #runAll(): Promise<void> {
     const { ranges } = this.request;
     const manifest = await this.#slot.unlessStopped(this.deps.manifest(this.request.job));
+    const checking = this.deps.excessDownload?.(manifest, this.request);
+    this.#excessBytes = checking && (await this.#slot.unlessStopped(checking));
+    if (this.#excessBytes !== undefined)
+      throw new RunEndError('no-allowance', "The job's files exceed the download allowance.");
     const code = await this.#slot.unlessStopped(this.deps.code(manifest));
     await this.#download(manifest);
     const reuseKey = mayShareSandbox(this.request.job, manifest)

@@ -13,6 +13,7 @@ import { AwakeClock } from '../../runtime/awake-clock.ts';
 import { WithBuffers, type ServiceFactory } from '../../service.ts';
 import { MigrationPrefetch } from './migration-prefetch.ts';
 import { runDepsOfCheck } from './check-deps.ts';
+import { excessDownloadOf } from './download-size.ts';
 import { EngineSwarm } from './engine-swarm.ts';
 import { jobDataDepsOf } from './job-data-deps.ts';
 import { createLocalRuns } from './local-run-handlers.ts';
@@ -123,6 +124,7 @@ export const executorService: ServiceFactory<typeof executorContract> = (context
     clock: new AwakeClock(clock, () => runs.size > 0),
     pool,
     ...jobDataDepsOf(source),
+    excessDownload: (manifest, request) => excessDownloadOf(context, source, manifest, request),
     fetchEngine: platform.sandbox.fetchEngine && engines.fetch.bind(engines),
     leavesToOtherBrowsers: (manifest) => isWebKit && needsOtherBrowser(manifest, engines.members),
     layers: (job) => layers.get(job),
@@ -231,7 +233,8 @@ export const executorService: ServiceFactory<typeof executorContract> = (context
         lookup: async (request) => ({
           ticket: await engines.ticketFor(request, request.waitsForChoice),
         }),
-        get: async (request) => new WithBuffers({}, [await engines.serve(request, request.index)]),
+        get: async (request) =>
+          new WithBuffers({}, [await engines.serve(request, request.index)], { isForOthers: true }),
       },
       states: {
         create: async ({ job, objects }) => {
@@ -270,6 +273,10 @@ export const executorService: ServiceFactory<typeof executorContract> = (context
       });
       context.watch(ledgerContract, 'jobs', ({ jobs }) => layersChanged(jobs));
       context.watch(membershipContract, 'view', ({ members }) => (engines.members = members));
+      const unwatch = platform.sandbox.watchDownloads?.((bytes) =>
+        context.traffic.count('download', bytes),
+      );
+      if (unwatch !== undefined) context.scope.defer(unwatch);
       publisher.publishNow();
       context.scope.defer(() => {
         allow(0, 'The tab is closing.', false);

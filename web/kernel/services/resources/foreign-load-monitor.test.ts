@@ -30,7 +30,7 @@ function tab(cores: number, allowed: number, sharing: ProcessorOptions['sharing'
       computing: computing(),
       starting: own.starting,
     }),
-    transferredBytes: async () => own.bytesPerMs * clock.now(),
+    transferredBytes: () => own.bytesPerMs * clock.now(),
     changed: () => {
       lowest.soft = Math.min(lowest.soft, load.state.soft);
       lowest.hard = Math.min(lowest.hard, load.state.hard);

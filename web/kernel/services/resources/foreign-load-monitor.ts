@@ -25,7 +25,7 @@ export interface ForeignLoadDeps {
   readonly machine: Machine;
   workers(): WorkerUse & { readonly starting: number };
   /** A running total, in both directions. */
-  transferredBytes(): Promise<number>;
+  transferredBytes(): number;
   /** `state` has changed. */
   changed(): void;
 }
@@ -111,7 +111,7 @@ export class ForeignLoadMonitor {
       return this.#apply(noLoadLimits, null);
     }
     this.#isSampling = true;
-    const [before, bytes] = [this.#previous, await this.deps.transferredBytes()];
+    const [before, bytes] = [this.#previous, this.deps.transferredBytes()];
     const sinceMs = Math.max(1, clock.now() - before.atMs);
     const bytesPerSecond = (Math.max(0, bytes - before.bytes) * 1_000) / sinceMs;
     const own = { ...this.deps.workers(), bytesPerSecond, probes: this.#probes };

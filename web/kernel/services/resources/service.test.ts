@@ -5,7 +5,6 @@ import { migrateStorage } from '../../storage-migration.ts';
 import { memoryStorage } from '../../memory-storage.ts';
 import type { Machine, Platform, Storage } from '../../platform.ts';
 import { membershipContract } from '../../protocol/contracts/membership.ts';
-import { networkContract } from '../../protocol/contracts/network.ts';
 import {
   resourcesContract,
   type MachineSignals,
@@ -114,7 +113,7 @@ function tab({ storage, profileRole = 'leader', cores = 4 }: TabOptions = {}) {
     states,
     offers,
     reports,
-    register,
+    traffic: dispatcher.context(resourcesContract).traffic,
     platform,
     ask,
     reportWorkers: (claimed: number, running: number) =>
@@ -528,14 +527,11 @@ test('does not count the data of other networks against the storage limit', asyn
 });
 
 test('pressure counts only once a transfer that could cause it has ended', async () => {
-  const { service, register, ask, tell, clock, states, last } = tab();
-  const link = { peer: 'other', openedAt: 0, bytesIn: 0, bytesOut: 0 };
-  const handlers = { links: { query: () => ({ links: [{ ...link }] }) } };
-  register({ contract: networkContract, handlers, start: () => undefined });
+  const { service, traffic, ask, tell, clock, states, last } = tab();
   await service.start();
   await ask(true);
   for (let second = 0; second < 20; second++) {
-    link.bytesIn += 4 * 2 ** 20;
+    traffic.count('download', 4 * 2 ** 20);
     if (second === 0) tell({ pressure: 'critical' });
     await clock.advance(1_000);
   }

@@ -31,7 +31,7 @@ import {
 import { ForeignLoadMonitor, noForeignLoad } from './foreign-load-monitor.ts';
 import { offerOf, sameOffer } from './build-offer.ts';
 import { typicalIdleSeconds, addIdlePeriod, idlePeriodsMax } from './idle-period-estimate.ts';
-import { TrafficMeter } from './traffic-meter.ts';
+import { TrafficMeter, trafficLimitsOf } from './traffic-meter.ts';
 
 const idlePeriodsKey = 'resources/stretches';
 const forcedJobKey = 'resources/anyway';
@@ -277,13 +277,12 @@ class ResourcesService implements Service<typeof resourcesContract> {
     if (this.context.scope.isClosed) return state;
     this.#memory = memory;
     this.#published = state;
+    this.context.traffic.limits = trafficLimitsOf(state);
     this.context.publish('state', state);
     const bulkLeftMs = this.#traffic.bulkAt + recentMs - this.context.platform.clock.now();
     this.#updateTimer.restart(
       Math.min(againInMs ?? Infinity, bulkLeftMs > 0 ? bulkLeftMs : Infinity),
     );
-    // The pressure may come from a transfer that the meter has not read yet.
-    if (state.signals.pressure === 'critical') void this.#traffic.totalBytes();
     this.#foreignLoad.setActive(memory.started && state.limits.whenBusy === 'yield');
     if (before.started && !memory.started && before.startedAtMs !== null && state.donating)
       this.#onIdlePeriodEnded(before.startedAtMs);

@@ -1,46 +1,36 @@
 import { expect, test } from 'vitest';
-import { success } from '../../lib/outcome.ts';
+import { TrafficAllowance } from '../../lib/traffic-allowance.ts';
 import { memoryStorage } from '../../memory-storage.ts';
 import { Scope } from '../../runtime/scope.ts';
 import { seededRandom } from '../../testing/seeded-random.ts';
 import { VirtualClock } from '../../testing/virtual-clock.ts';
-import type { LinkBytes } from './daily-traffic.ts';
 import { TrafficMeter } from './traffic-meter.ts';
 
-test("adds up the day's traffic across polls, reopened links and reloads, until midnight", async () => {
+const MiB = 2 ** 20;
+
+test("the day's traffic outlasts a crash in mid-transfer, and ends at midnight", async () => {
   const clock = new VirtualClock();
-  let links: LinkBytes[] = [];
-  const scope = new Scope(clock);
-  const context = {
-    scope,
-    platform: { clock, storage: memoryStorage(seededRandom('traffic')) },
-    watch: () => () => undefined,
-    ask: async () => success({ body: { links } }),
-  };
-  let changes = 0;
+  const platform = { clock, storage: memoryStorage(seededRandom('traffic')) };
   const load = async () => {
-    const loaded = new TrafficMeter(
-      context as never,
+    const traffic = new TrafficAllowance();
+    const meter = new TrafficMeter(
+      { scope: new Scope(clock), platform: platform as never, traffic },
       () => clock.wall(),
-      () => changes++,
+      () => undefined,
     );
-    await loaded.load();
-    return loaded;
+    await meter.load();
+    meter.start();
+    return { meter, traffic };
   };
-  const meter = await load();
-  meter.start();
-  for (const [openedAt, up, down] of [
-    [1, 1, 10],
-    [1, 3, 30],
-    [1, 3, 30],
-    [2, 4, 40],
-  ] as const) {
-    links = [{ peer: 'a', openedAt, bytesOut: up * 2 ** 20, bytesIn: down * 2 ** 20 }];
-    await clock.advance(10_000);
+  const { traffic } = await load();
+  for (let chunk = 0; chunk < 800; chunk++) {
+    traffic.count('upload', MiB / 4);
+    traffic.count('download', MiB / 40);
   }
-  await scope.close();
-  expect(changes).toBe(3);
-  expect((await load()).today()).toEqual({ uploadMiB: 7, downloadMiB: 70 });
+  await clock.advance(1);
+  const { meter } = await load();
+  expect(meter.today().uploadMiB).toBeGreaterThanOrEqual(196);
+  expect(meter.today().downloadMiB).toBeGreaterThanOrEqual(19);
   await clock.advance(86_400_000);
   expect(meter.today()).toEqual({ uploadMiB: 0, downloadMiB: 0 });
 });

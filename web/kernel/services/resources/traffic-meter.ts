@@ -1,96 +1,137 @@
-// Meters this profile's upload and download for today. The totals are stored, so that a reload does
-// not reset them.
+// Stores the count of today's traffic, so that neither a reload nor a crash resets it, and starts a
+// new count at midnight.
 import * as v from 'valibot';
-import { networkClient } from '../../clients/network.ts';
-import { networkContract } from '../../protocol/contracts/network.ts';
-import type { resourcesContract } from '../../protocol/contracts/resources.ts';
+import type { TrafficLimits } from '../../lib/traffic-allowance.ts';
+import type { resourcesContract, ResourceState } from '../../protocol/contracts/resources.ts';
 import { amount, natural } from '../../protocol/schemas.ts';
 import type { ServiceContext } from '../../service.ts';
-import {
-  addLinkTraffic,
-  dayOf,
-  trafficOnDay,
-  type LinkCounters,
-  type LinkBytes,
-  type DailyTraffic,
-} from './daily-traffic.ts';
 
 const trafficKey = 'resources/traffic';
 const mebibyte = 1024 * 1024;
-/** So that an idle tab's few messages do not keep the disk busy. */
-const storeEveryBytes = 64 * 1024;
-/** This much between two polls is a transfer that may load the processor. */
+const tickMs = 10_000;
+/** A tick reports only this much, so that an idle tab's few messages do not keep the disk busy. */
+const tickBytesMin = 64 * 1024;
+/** Between ticks, the count is reported whenever it has grown by this share, and by a mebibyte. */
+const reportShare = 0.02;
+/** This much between two ticks is a transfer that may load the processor. */
 const bulkBytesMin = 3 * mebibyte;
+/** `day` counts whole days since 1970, by the machine's own calendar. */
 const trafficSchema = v.strictObject({ day: natural, upBytes: amount, downBytes: amount });
 
-const totalOf = ({ upBytes, downBytes }: DailyTraffic) => upBytes + downBytes;
+const dayOf = (localMs: number): number => Math.floor(localMs / 86_400_000);
+
+export function trafficLimitsOf({
+  consent,
+  limits,
+  signals,
+}: ResourceState): TrafficLimits | undefined {
+  if (consent === null) return undefined;
+  return {
+    upload: limits.uploadMiBPerDay * mebibyte,
+    download: limits.downloadMiBPerDay * mebibyte,
+    isMetered: signals.metered === true && !limits.onMetered,
+  };
+}
+
+type Context = Pick<ServiceContext<typeof resourcesContract>, 'platform' | 'scope' | 'traffic'>;
 
 export class TrafficMeter {
-  #traffic: DailyTraffic = { day: 0, upBytes: 0, downBytes: 0 };
-  #counted: LinkCounters = new Map();
   /** When a bulk transfer was last noticed. */
   bulkAt = -Infinity;
-  #recentBytes = 0;
-  #lastStored = '';
-  #lastNotified = '';
+  #day: number | undefined;
+  /** The total from which a bulk transfer is measured. */
+  #bulkFromBytes = 0;
+  #stored = { upload: 0, download: 0 };
+  #notified = { uploadMiB: 0, downloadMiB: 0 };
 
   constructor(
-    private readonly context: ServiceContext<typeof resourcesContract>,
+    private readonly context: Context,
     private readonly localMs: () => number,
     private readonly changed: () => void,
   ) {}
 
   async load(): Promise<void> {
-    const stored = await this.context.platform.storage.get('meta', trafficKey);
+    const { platform, traffic } = this.context;
+    const stored = await platform.storage.get('meta', trafficKey);
     const parsed = v.safeParse(trafficSchema, stored.ok ? stored.value : undefined);
-    if (parsed.success) this.#traffic = parsed.output;
+    this.#day = dayOf(this.localMs());
+    if (!parsed.success || parsed.output.day !== this.#day) return;
+    traffic.count('upload', parsed.output.upBytes);
+    traffic.count('download', parsed.output.downBytes);
   }
 
   start(): void {
-    // Also counts when a link opens or closes, because a closed link's counters are gone.
-    this.context.watch(networkContract, 'links', ({ links }) => this.#count(links));
-    this.context.scope.every(10_000, () => void this.#poll());
+    const { scope, traffic } = this.context;
+    this.#stored = { ...traffic.used };
+    this.#notified = this.today();
+    this.#bulkFromBytes = this.totalBytes();
+    traffic.onCounted = () => this.#onCounted();
+    scope.every(tickMs, () => {
+      this.#notify();
+      this.#store(tickBytesMin);
+      this.#bulkFromBytes = this.totalBytes();
+    });
+    scope.defer(() => {
+      traffic.onCounted = () => undefined;
+      this.#store(tickBytesMin);
+    });
   }
 
-  today(): { readonly uploadMiB: number; readonly downloadMiB: number } {
-    const { upBytes, downBytes } = trafficOnDay(this.#traffic, dayOf(this.localMs()));
+  today(): { uploadMiB: number; downloadMiB: number } {
+    const { traffic } = this.context;
+    const day = dayOf(this.localMs());
+    if (day !== (this.#day ?? day)) {
+      this.#day = day;
+      traffic.reset();
+      this.#stored = { ...traffic.used };
+    }
     return {
-      uploadMiB: Math.floor(upBytes / mebibyte),
-      downloadMiB: Math.floor(downBytes / mebibyte),
+      uploadMiB: Math.floor(traffic.used.upload / mebibyte),
+      downloadMiB: Math.floor(traffic.used.download / mebibyte),
     };
   }
 
-  /** Today's traffic in both directions, as of this moment. */
-  async totalBytes(): Promise<number> {
-    const reply = await networkClient.listLinks(this.context);
-    if (reply.ok && !this.context.scope.isClosed) this.#count(reply.value.body.links);
-    return totalOf(this.#traffic);
+  /** Today's traffic in both directions. */
+  totalBytes(): number {
+    const { upload, download } = this.context.traffic.used;
+    return upload + download;
   }
 
-  async #poll(): Promise<void> {
-    const bytes = await this.totalBytes();
-    if (this.context.scope.isClosed) return;
-    this.#recentBytes = 0;
-    const stored = `${this.#traffic.day} ${Math.floor(bytes / storeEveryBytes)}`;
-    if (stored === this.#lastStored) return;
-    this.#lastStored = stored;
-    // If this write is lost, the next reload counts from the last stored totals. No user data is
-    // lost.
-    await this.context.platform.storage.write([
-      { table: 'meta', key: trafficKey, value: this.#traffic },
-    ]);
+  #onCounted(): void {
+    const { scope } = this.context;
+    if (this.totalBytes() - this.#bulkFromBytes >= bulkBytesMin)
+      [this.bulkAt, this.#bulkFromBytes] = [scope.now(), this.totalBytes()];
+    if (!this.#isDue('upload') && !this.#isDue('download')) return;
+    this.#store(0);
+    // The link that has counted the bytes is still sending or receiving them.
+    scope.after(0, () => this.#notify());
   }
 
-  #count(links: readonly LinkBytes[]): void {
-    const counted = addLinkTraffic(this.#traffic, this.#counted, links, dayOf(this.localMs()));
-    this.#recentBytes += Math.max(0, totalOf(counted.traffic) - totalOf(this.#traffic));
-    if (this.#recentBytes >= bulkBytesMin)
-      [this.bulkAt, this.#recentBytes] = [this.context.scope.now(), 0];
-    this.#traffic = counted.traffic;
-    this.#counted = counted.counted;
-    const now = JSON.stringify(this.today());
-    if (now === this.#lastNotified) return;
-    this.#lastNotified = now;
-    this.changed();
+  /** Whether the count has grown by a step, or reached the limit, since it was last stored. */
+  #isDue(direction: 'upload' | 'download'): boolean {
+    const { used, limits } = this.context.traffic;
+    const [before, limit] = [this.#stored[direction], limits?.[direction] ?? Infinity];
+    const step = Math.max(mebibyte, before * reportShare);
+    return used[direction] >= Math.min(before + step, before < limit ? limit : Infinity);
+  }
+
+  #notify(): void {
+    const [before, now] = [this.#notified, this.today()];
+    this.#notified = now;
+    if (now.uploadMiB !== before.uploadMiB || now.downloadMiB !== before.downloadMiB)
+      this.changed();
+  }
+
+  /** If the write is lost, the next start counts on from an earlier one. */
+  #store(growthBytesMin: number): void {
+    if (this.totalBytes() - this.#stored.upload - this.#stored.download < growthBytesMin) return;
+    const { platform, traffic } = this.context;
+    this.#stored = { ...traffic.used };
+    const value = {
+      day: this.#day,
+      upBytes: traffic.used.upload,
+      downBytes: traffic.used.download,
+    };
+    void platform.storage.write([{ table: 'meta', key: trafficKey, value }]);
   }
 }

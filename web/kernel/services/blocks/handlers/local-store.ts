@@ -24,6 +24,8 @@ export function createStoreHandlers(
     store,
     holdings,
     admission,
+    blocklist,
+    traffic,
     locations,
     bundles,
     copier,
@@ -47,6 +49,7 @@ export function createStoreHandlers(
       },
       get: async ({ id }) => {
         await state.loaded;
+        blocklist.checkServable(id);
         const bytes = store.manifestBytes(id);
         if (bytes === undefined)
           throw new FaultError('not-found', 'This tab does not have the object.');
@@ -60,11 +63,13 @@ export function createStoreHandlers(
     slices: {
       insert: async (slice, call) => {
         await state.loaded;
+        traffic.checkReceived(call.identity, slice.job?.owner ?? slice.owner);
         await admission.admitSlice(slice, call);
         return {};
       },
       create: async ({ slices }, call) => {
         await state.loaded;
+        for (const { owner } of slices) traffic.checkReceived(call.identity, owner);
         const stored = await Promise.all(
           slices.map((slice) =>
             admission.admitSlice(slice, call, true).then(() => true, ignoreFault),
@@ -74,10 +79,14 @@ export function createStoreHandlers(
       },
       get: async ({ hash }) => {
         await state.loaded;
+        const objects = store.referrersOf(hash);
+        blocklist.checkServable(...objects);
         const chunks = await store.chunks(hash);
         if (chunks === undefined)
           throw new FaultError('not-found', 'This tab does not have the slice.');
-        return new WithBuffers({}, splitBuffers(chunks, dataChunkBytes, buffersPerMessageMax));
+        return new WithBuffers({}, splitBuffers(chunks, dataChunkBytes, buffersPerMessageMax), {
+          isForOthers: objects.every((id) => traffic.isForOthers(store.facts(id) ?? {})),
+        });
       },
       query: async ({ hashes, kept }) => {
         await state.loaded;

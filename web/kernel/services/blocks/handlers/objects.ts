@@ -23,6 +23,8 @@ export function createObjectHandlers(
     uploads,
     holdings,
     admission,
+    blocklist,
+    traffic,
     locations,
     remoteReader,
     reader,
@@ -68,6 +70,7 @@ export function createObjectHandlers(
       },
       get: async ({ id, shared }) => {
         await state.loaded;
+        blocklist.checkReadable(id);
         return {
           manifest: shared
             ? await swarm.manifest(id)
@@ -155,12 +158,21 @@ export function createObjectHandlers(
       },
     },
     segments: {
-      get: async ({ object, segment, pin, borrowed, shared }) => {
+      get: async ({ object, segment, pin, borrowed, shared, isForOthers }) => {
         await state.loaded;
-        const chunks = await (shared ? swarm : bundles).chunks(object, segment, pin ?? false);
+        blocklist.checkReadable(object);
+        const read = () => (shared ? swarm : bundles).chunks(object, segment, pin ?? false);
+        const chunks = await (isForOthers ? read() : traffic.readForUser(object, read));
         // A reader that does not merely borrow the bytes gets a copy, because it may transfer them
         // to a Worker.
         return new WithBuffers({ data: 0 }, borrowed === true ? chunks : [concatBytes(chunks)]);
+      },
+      query: async ({ object, from = 0, end }) => {
+        await state.loaded;
+        const missing = (await swarm.manifest(object)).segments
+          .slice(from, end)
+          .filter(({ hash }) => !store.has(hash) && !store.isCached(hash));
+        return { missingBytes: missing.reduce((sum, { size }) => sum + size, 0) };
       },
       lookup: async ({ object, segment, data }, call) => {
         await state.loaded;

@@ -1,6 +1,7 @@
 // Handlers that read objects on behalf of other peers: for other groups, and as a node of a swarm
 // tree.
 import { splitBuffers } from '../../../lib/bytes/buffer-list.ts';
+import type { ObjectId } from '../../../lib/ids.ts';
 import { FaultError } from '../../../lib/outcome.ts';
 import { buffersPerMessageMax, dataChunkBytes } from '../../../limits.ts';
 import { WithBuffers } from '../../../service.ts';
@@ -9,17 +10,23 @@ import type { BlocksComponents, BlocksHandlers } from '../create-components.ts';
 export function createRemoteReadHandlers(
   components: BlocksComponents,
 ): Pick<BlocksHandlers, 'proxy' | 'swarm'> {
-  const { state, remoteReader, reader, swarm, seeder, currentHealth } = components;
+  const { state, remoteReader, reader, swarm, seeder, blocklist, traffic, currentHealth } =
+    components;
+  const optionsFor = (id: ObjectId) => ({
+    isForOthers: traffic.isForOthers(reader.cachedManifest(id)?.manifest ?? {}),
+  });
   return {
     proxy: {
       lookup: async ({ id }) => {
         await state.loaded;
+        blocklist.checkServable(id);
         return remoteReader.serve(
           async () => new WithBuffers({ manifest: 0 }, [(await reader.manifestInGroup(id)).bytes]),
         );
       },
       get: async ({ object, segment }) => {
         await state.loaded;
+        blocklist.checkServable(object);
         if (seeder.get(object) !== undefined)
           throw new FaultError(
             'overloaded',
@@ -27,7 +34,11 @@ export function createRemoteReadHandlers(
           );
         return remoteReader.serve(
           async () =>
-            new WithBuffers({ data: 0 }, [(await reader.segmentInGroup(object, segment)).slice()]),
+            new WithBuffers(
+              { data: 0 },
+              [(await reader.segmentInGroup(object, segment)).slice()],
+              optionsFor(object),
+            ),
         );
       },
       query: async ({ id }) => {
@@ -40,16 +51,19 @@ export function createRemoteReadHandlers(
     swarm: {
       lookup: async ({ id, groups }, { from }) => {
         await state.loaded;
+        blocklist.checkServable(id);
         return new WithBuffers({ manifest: 0 }, [await swarm.serveManifest(id, groups, from)]);
       },
       get: async (request, { from }) => {
         await state.loaded;
+        blocklist.checkServable(request.object);
         const served = await swarm.serve(request, from);
         return 'peer' in served
           ? { referral: served }
           : new WithBuffers(
               { referral: null },
               splitBuffers(served, dataChunkBytes, buffersPerMessageMax),
+              optionsFor(request.object),
             );
       },
     },

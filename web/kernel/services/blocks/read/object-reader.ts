@@ -4,6 +4,7 @@
 import { evictOldest } from '../../../lib/collections/evict-oldest.ts';
 import type { IdentityId, ObjectId, PeerId } from '../../../lib/ids.ts';
 import { FaultError } from '../../../lib/outcome.ts';
+import { trafficRefusals } from '../../../lib/traffic-allowance.ts';
 import { sliceBytes } from '../../../lib/erasure/split-join-slices.ts';
 import {
   prefixOf,
@@ -45,6 +46,7 @@ import { readOrder } from '../placement-order.ts';
 import { hedgedDistinct, hedgedFirst } from './hedged-requests.ts';
 import { nMaxOf } from '../coding/redundancy-policy.ts';
 import type { ScatteredSliceReader } from './scattered-slice-reader.ts';
+import type { TrafficPolicy } from '../traffic-policy.ts';
 import type { SliceStore } from '../store/slice-store.ts';
 import type { HoldingsView } from '../holdings/slot-types.ts';
 
@@ -94,6 +96,7 @@ export class ObjectReader {
     private readonly holdings: CorrectableHoldings,
     private readonly remoteReader: RemoteGroupReader,
     private readonly scattered: ScatteredSliceReader,
+    private readonly traffic: TrafficPolicy,
     private readonly pinned: (id: ObjectId) => void,
   ) {}
 
@@ -305,6 +308,8 @@ export class ObjectReader {
       const found = await search();
       if (found !== undefined) return found;
     }
+    if (this.traffic.wasWithheld(id))
+      throw new FaultError('not-found', trafficRefusals.holders, 'traffic-limit');
     throw new FaultError(
       'not-found',
       this.#tampered.has(id)
@@ -422,7 +427,7 @@ export class ObjectReader {
         candidates,
         ({ index }) => index,
         readHedgeMs,
-        ({ member, index }) => this.#read(id, member, layout.hash(segment, index), size),
+        ({ member, index }) => this.#read(id, manifest, member, layout.hash(segment, index), size),
         (running, waitedMs) =>
           this.memberView.mayHedge(
             running.map(({ member }) => member.peer),
@@ -601,12 +606,16 @@ export class ObjectReader {
 
   async #read(
     id: ObjectId,
+    manifest: ObjectManifest,
     { peer, identity }: Member,
     hash: string,
     size: number,
   ): Promise<BufferList | undefined> {
-    const reply = await this.memberView.whileAlive(peer, () =>
-      blocksClient.fetchSlice(this.bus, { hash }, { peer, timeoutMs: transferMs(size) }),
+    const timeoutMs = transferMs(size);
+    const reply = await this.traffic.fetch(id, manifest, (isForOthers) =>
+      this.memberView.whileAlive(peer, () =>
+        blocksClient.fetchSlice(this.bus, { hash }, { peer, timeoutMs, isForOthers }),
+      ),
     );
     if (!reply.ok) {
       if (reply.fault.code === 'not-found') this.holdings.reportMissing(peer, id);

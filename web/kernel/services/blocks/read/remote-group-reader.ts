@@ -14,6 +14,7 @@ import { leafHash } from '../coding/leaf-hash.ts';
 import type { ObjectLocator } from '../tracker/object-locator.ts';
 import { idOfManifest, manifestBytesMax } from '../coding/manifest-codec.ts';
 import { transferMs, type MemberView } from '../member-view.ts';
+import type { TrafficPolicy } from '../traffic-policy.ts';
 import { hedgedFirst, type MayHedge } from './hedged-requests.ts';
 
 const hedgeMs = 2_000;
@@ -31,6 +32,7 @@ export class RemoteGroupReader {
     private readonly bus: Bus,
     private readonly memberView: MemberView,
     private readonly locations: ObjectLocator,
+    private readonly traffic: TrafficPolicy,
   ) {}
 
   isHinted(id: ObjectId): boolean {
@@ -62,10 +64,8 @@ export class RemoteGroupReader {
       size > relayFirstBytesMax ? foreignLinkIdleMs : 0,
     );
     const attempt = async (peer: PeerId) => {
-      const reply = await blocksClient.proxySegment(
-        this.bus,
-        { object, segment },
-        { peer, timeoutMs },
+      const reply = await this.traffic.fetch(object, manifest, (isForOthers) =>
+        blocksClient.proxySegment(this.bus, { object, segment }, { peer, timeoutMs, isForOthers }),
       );
       const bytes = reply.ok ? reply.value.buffers[reply.value.body.data] : undefined;
       return bytes?.length === size && (await leafHash(this.platform.digest, bytes)) === hash

@@ -12,6 +12,7 @@ import { leafHash } from '../coding/leaf-hash.ts';
 import type { ObjectLocator } from '../tracker/object-locator.ts';
 import { verifyRecoding } from '../coding/manifest-codec.ts';
 import { transferMs } from '../member-view.ts';
+import type { TrafficPolicy } from '../traffic-policy.ts';
 import { hedgedDistinct, hedgedFirst } from './hedged-requests.ts';
 import { kFor } from '../coding/redundancy-policy.ts';
 import type { HoldingsView } from '../holdings/slot-types.ts';
@@ -24,6 +25,7 @@ export class ScatteredSliceReader {
     private readonly bus: Bus,
     private readonly locations: ObjectLocator,
     private readonly holdings: HoldingsView,
+    private readonly traffic: TrafficPolicy,
   ) {}
 
   /** Yields k verified slices of the segment for each coding that has enough. */
@@ -47,14 +49,7 @@ export class ScatteredSliceReader {
         k === manifest.k
           ? layoutOf(manifest, undefined)
           : await this.#recoded(id, manifest, k, peers);
-      const found =
-        layout &&
-        (await this.#collect(
-          layout,
-          segment,
-          sliceBytes(manifest.segments[segment]!.size, k),
-          peers,
-        ));
+      const found = layout && (await this.#collect(id, manifest, layout, segment, peers));
       if (layout !== undefined && found?.size === k) yield [layout, found];
     }
   }
@@ -82,9 +77,10 @@ export class ScatteredSliceReader {
   }
 
   async #collect(
+    id: ObjectId,
+    manifest: ObjectManifest,
     layout: SliceLayout,
     segment: number,
-    size: number,
     peers: readonly PeerId[],
   ): Promise<Map<number, BufferList>> {
     const hashes = indexesOf(layout).map((index) => layout.hash(segment, index));
@@ -94,10 +90,13 @@ export class ScatteredSliceReader {
         reply.ok && reply.value.body.held.includes(index) ? [{ peer, index }] : [],
       );
     };
+    const size = sliceBytes(manifest.segments[segment]!.size, layout.k);
     const timeoutMs = transferMs(size);
     const download = async ({ peer, index }: { peer: PeerId; index: number }) => {
       const hash = hashes[index]!;
-      const reply = await blocksClient.fetchSlice(this.bus, { hash }, { peer, timeoutMs });
+      const reply = await this.traffic.fetch(id, manifest, (isForOthers) =>
+        blocksClient.fetchSlice(this.bus, { hash }, { peer, timeoutMs, isForOthers }),
+      );
       const chunks = reply.ok ? reply.value.buffers : [];
       return totalLength(chunks) === size && (await leafHash(this.platform.digest, chunks)) === hash
         ? chunks

@@ -21,6 +21,7 @@ import { leafHash } from '../coding/leaf-hash.ts';
 import type { ObjectLocator } from '../tracker/object-locator.ts';
 import { idOfManifest, parseManifest } from '../coding/manifest-codec.ts';
 import type { MemberView } from '../member-view.ts';
+import type { TrafficPolicy } from '../traffic-policy.ts';
 import type { SliceStore } from '../store/slice-store.ts';
 import type { HoldingsView } from '../holdings/slot-types.ts';
 
@@ -71,6 +72,7 @@ export class Swarm {
     private readonly locations: ObjectLocator,
     private readonly remoteReader: RemoteGroupReader,
     private readonly objectReader: ObjectReader,
+    private readonly traffic: TrafficPolicy,
   ) {}
 
   /** @throws FaultError 'not-found' */
@@ -214,10 +216,13 @@ export class Swarm {
       const { peer, role } = path.at(-1)!;
       const request = { object, segment: index, groups, role, ...(failed && { failed }) };
       const send = () =>
-        blocksClient.fetchSwarmSegment(this.bus, request, {
-          peer,
-          timeoutMs: timeoutOf(segment),
-        });
+        this.traffic.fetch(object, segment.manifest, (isForOthers) =>
+          blocksClient.fetchSwarmSegment(this.bus, request, {
+            peer,
+            timeoutMs: timeoutOf(segment),
+            isForOthers,
+          }),
+        );
       const reply = peer === this.bus.self.peer ? undefined : await this.#call(peer, send);
       if (reply?.body.referral) {
         path.push(reply.body.referral);

@@ -15,6 +15,7 @@ import type { ObjectManifest } from '../../../protocol/objects/object-manifest.t
 import type { Bus } from '../../../service.ts';
 import type { ObjectReader } from '../read/object-reader.ts';
 import { isStaged } from '../coding/layout.ts';
+import { parseManifest } from '../coding/manifest-codec.ts';
 import { leafHash } from '../coding/leaf-hash.ts';
 import { transferMs, type MemberView } from '../member-view.ts';
 import type { StoreMember } from '../placement-order.ts';
@@ -239,8 +240,12 @@ export class SliceRebuilder {
     }));
     const buffers = batch.map(({ bytes }) => bytes);
     const timeoutMs = transferMs(buffers.reduce((sum, { length }) => sum + length, 0));
+    const isForOthers = batch.some(({ manifest }) =>
+      this.placer.traffic.isForOthers(parseManifest(manifest) ?? {}),
+    );
+    const options = { peer: to.peer, buffers, timeoutMs, isForOthers };
     const reply = await this.memberView.whileAlive(to.peer, () =>
-      blocksClient.storeSlices(this.bus, { slices }, { peer: to.peer, buffers, timeoutMs }),
+      blocksClient.storeSlices(this.bus, { slices }, options),
     );
     return new Set(reply.ok ? reply.value.body.kept : []);
   }

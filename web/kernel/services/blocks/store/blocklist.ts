@@ -108,6 +108,21 @@ export class Blocklist {
     if (reason !== undefined) throw new FaultError('refused', reason);
   }
 
+  /** @throws FaultError if the operator has denied this object, unless it is the user's own */
+  checkReadable(id: ObjectId): void {
+    const denial = this.denialOf(this.store.facts(id) ?? {}, id);
+    if (denial?.of === 'content') throw new FaultError('refused', denial.message);
+  }
+
+  /**
+   * The uploader keeps a denied file, but must not hand it out.
+   * @throws FaultError if all of these objects are denied
+   */
+  checkServable(...ids: readonly ObjectId[]): void {
+    const [first, ...others] = ids.map((id) => this.#denied.contentDenial(id));
+    if (first !== undefined && !others.includes(undefined)) throw new FaultError('refused', first);
+  }
+
   checkNotObsolete(id: ObjectId): void {
     if (this.#obsolete.has(id))
       throw new FaultError('refused', 'The object is no longer stored: its item has progressed.');

@@ -116,6 +116,8 @@ export class SliceStore {
     return this.#catalog.slots(object).some((slot) => slot.k === k && slot.index === index);
   }
 
+  referrersOf = (hash: string): ObjectId[] => [...(this.#index.referrers.get(hash) ?? [])];
+  isCached = (hash: string): boolean => this.#cache.get(hash) !== undefined;
   has = (hash: string): boolean => this.#index.slices.has(hash);
   isRetained = (hash: string): boolean => this.#index.isRetained(hash);
   retainedSlices = () => this.#index.retainedSlices();

@@ -19,6 +19,7 @@ import type { LocalStore } from '../store/admission.ts';
 import { urgencyOf } from '../store/headroom.ts';
 import type { SliceStore } from '../store/slice-store.ts';
 import type { SignedRecoding, Slot } from '../holdings/slot-types.ts';
+import type { TrafficPolicy } from '../traffic-policy.ts';
 import { StragglerTimeout } from './straggler-timeout.ts';
 
 /**
@@ -43,6 +44,7 @@ export interface PutSettings {
 export interface SliceTerms extends Pick<PutSettings, 'expires' | 'softExpiry' | 'owner' | 'job'> {
   readonly urgency: Urgency;
   readonly upload?: string | undefined;
+  readonly type?: string;
 }
 
 export interface HashedSlice {
@@ -97,6 +99,7 @@ export class SlicePlacer {
     private readonly store: SliceStore,
     private readonly memberView: MemberView,
     readonly own: LocalStore,
+    readonly traffic: TrafficPolicy,
   ) {}
 
   hash(bytes: Uint8Array): Promise<string> {
@@ -128,7 +131,7 @@ export class SlicePlacer {
   sendSlice(
     to: StoreMember,
     slice: HashedSlice,
-    { expires, softExpiry, owner, job, urgency, upload }: SliceTerms,
+    { expires, softExpiry, owner, job, urgency, upload, type = '' }: SliceTerms,
     manifest?: Uint8Array,
   ): Promise<Outcome<unknown>> {
     const body = {
@@ -149,6 +152,7 @@ export class SlicePlacer {
         peer: to.peer,
         buffers: [slice.bytes],
         timeoutMs,
+        isForOthers: this.traffic.isForOthers({ job, type, by: owner ?? this.bus.self.identity }),
       }),
     );
   }

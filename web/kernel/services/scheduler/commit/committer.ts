@@ -250,6 +250,9 @@ export class Committer {
     if (!stored.ok) return 'full';
     const { id, copies } = stored.value.body;
     if (copies > 1) return id;
+    // Nobody could read the only copy, so the items are better left to other donors.
+    const isForOthers = manifest.submitter !== this.context.self.identity;
+    if (copies === 0 && isForOthers && !this.context.traffic.approve('upload').ok) return undefined;
     const status = await durabilityClient.ensureCopies(
       this.context,
       {

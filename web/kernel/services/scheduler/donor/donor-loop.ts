@@ -137,6 +137,7 @@ export class DonorLoop {
       unloadable: this.#unloadable,
       verifier: this.#verifier,
       view,
+      onAllowanceExceeded: (job, bytes) => this.gate.onAllowanceExceeded(job, bytes),
       onRunEnded: (part, blobs) => {
         this.#memory.measure(part.job.id, blobs);
         const start = blobs

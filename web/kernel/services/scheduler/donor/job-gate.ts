@@ -1,6 +1,7 @@
 // Gathers what `refusalOf` needs to know of this tab, and so tells which jobs it may run, or why none.
 import type { IdentityId, JobId } from '../../../lib/ids.ts';
 import type { MemoryShortfall } from '../../../lib/jobs/activity.ts';
+import type { TrafficAllowance } from '../../../lib/traffic-allowance.ts';
 import type { JobSummary } from '../../../protocol/contracts/ledger.ts';
 import type { ScopedBus } from '../../../service.ts';
 import { hasUndecidedItems, isJobActive } from '../job-predicates.ts';
@@ -21,9 +22,11 @@ const stalledSubmittersMax = 4;
 export class JobGate {
   /** The submitters whose latest run here was long. */
   readonly #longRunners = new Set<IdentityId>();
+  /** What a part of each job would have downloaded, if it was returned for that reason. */
+  readonly #downloadBytes = new Map<JobId, number>();
 
   constructor(
-    private readonly bus: ScopedBus,
+    private readonly bus: ScopedBus & { readonly traffic: TrafficAllowance },
     private readonly view: DonorView,
     private readonly parts: ClaimedParts,
     private readonly memory: MemoryBudget,
@@ -36,12 +39,19 @@ export class JobGate {
     else if (stopCause === undefined) this.#longRunners.delete(manifest.submitter);
   }
 
+  /** The job is left to others until the donor may download this much. */
+  onAllowanceExceeded(job: JobId, downloadBytes: number): void {
+    this.#downloadBytes.set(job, downloadBytes);
+  }
+
   /** The active jobs, as the planner sees them. */
   jobs(): DonorJob[] {
     const active = [...this.view.jobs.values()].filter(isJobActive);
     for (const submitter of this.#longRunners)
       if (!active.some((job) => job.manifest.submitter === submitter && hasUndecidedItems(job)))
         this.#longRunners.delete(submitter);
+    for (const job of this.#downloadBytes.keys())
+      if (!this.view.jobs.has(job)) this.#downloadBytes.delete(job);
     return active.map((summary) => ({
       summary,
       refusal: this.#refusalOf(summary),
@@ -81,7 +91,10 @@ export class JobGate {
         : 'No job is waiting.';
     const allowed = active.filter(({ id }) => !this.declines(id));
     if (allowed.length === 0) return 'Your settings exclude all waiting jobs.';
-    const backoffs = allowed.filter(hasUndecidedItems).map(({ id }) => this.backoff.get(id));
+    const waiting = allowed.filter(hasUndecidedItems);
+    if (waiting.length > 0 && waiting.every(({ id }) => this.#exceedsAllowance(id)))
+      return 'The files of the waiting jobs exceed what is left of your daily download limit.';
+    const backoffs = waiting.map(({ id }) => this.backoff.get(id));
     if (backoffs.length === 0) return 'The open jobs are waiting for more input.';
     if (backoffs.every((backoff) => backoff !== undefined)) return backoffs[0]!.reason;
     return hasWaitingParts ? 'Requesting a part to work on.' : 'No work is available right now.';
@@ -102,6 +115,10 @@ export class JobGate {
     return job && this.memory.shortfallOf(job);
   }
 
+  #exceedsAllowance(job: JobId): boolean {
+    return (this.#downloadBytes.get(job) ?? -Infinity) > this.bus.traffic.leftBytes('download');
+  }
+
   #refusalOf(job: JobSummary, hasWork = isJobActive(job)): Refusal | undefined {
     const { self, scope } = this.bus;
     const { resources, workers } = this.view;
@@ -117,6 +134,7 @@ export class JobGate {
       hasWork,
       backoff: this.backoff.get(job.id)?.code ?? (lacksStorage ? 'no-storage' : undefined),
       hasOutgrownMemory: this.memory.isOutgrownBy(job.id),
+      exceedsAllowance: this.#exceedsAllowance(job.id),
       hasMemory: this.memory.hasRoomFor(job, resources?.limits.memoryMiB ?? 0, workers),
       hasCommitBacklog: this.memory.hasCommitBacklog(job.id, workers, scope.now()),
       claimed: this.parts.size - stalled.length,

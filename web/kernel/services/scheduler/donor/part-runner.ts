@@ -53,6 +53,7 @@ interface PartRunnerDeps {
   readonly unloadable: UnloadableReporter;
   readonly verifier: Verifier;
   readonly view: DonorView;
+  onAllowanceExceeded(job: JobId, downloadBytes: number): void;
   /** The part's worker is free, and its results are about to be committed. */
   onRunEnded(part: ClaimedPart, blobs: ResultBlobs): void;
 }
@@ -128,6 +129,8 @@ export class PartRunner {
       reply.ok ? reply.value.body.workerMs : 0,
       reply.ok ? totalLength(reply.value.buffers) : 0,
     );
+    const downloadBytes = reply.ok ? reply.value.body.downloadBytes : undefined;
+    if (downloadBytes !== undefined) this.deps.onAllowanceExceeded(job.id, downloadBytes);
     this.deps.onRunEnded(part, reply.ok ? reply.value.body.blobs : []);
     await active.flushed;
     if (!reply.ok) {

@@ -108,7 +108,8 @@ export class ReceiptStore {
     committed: Committed = { items: 0, failed: 0, bytes: 0 },
   ): void {
     // It never began.
-    if (ended === 'no-engine' || (workerMs === 0 && committed.items === 0)) return;
+    if (ended === 'no-engine' || ended === 'no-allowance') return;
+    if (workerMs === 0 && committed.items === 0) return;
     const run = { ended: ended === 'browser-limit' ? 'stopped' : ended, workerMs };
     addReceipt(this.#byJob, receiptOf(job, run, committed, this.scope.wall()));
     if (this.#isWritePending) return;

@@ -28,6 +28,7 @@ const facts: EligibilityFacts = {
   resources: idle,
   backoff: undefined,
   hasOutgrownMemory: false,
+  exceedsAllowance: false,
   hasMemory: true,
   hasCommitBacklog: false,
   claimed: 0,

@@ -22,6 +22,8 @@ export interface EligibilityFacts {
   readonly backoff: JobBackoffCode | undefined;
   /** Whether an item has needed more than the donor allows, and no part of the job still runs. */
   readonly hasOutgrownMemory: boolean;
+  /** Whether a part's files exceed what the donor may still download today. */
+  readonly exceedsAllowance: boolean;
   /** Whether another part fits beside the claimed ones. */
   readonly hasMemory: boolean;
   readonly hasCommitBacklog: boolean;
@@ -56,6 +58,7 @@ export function refusalOf(facts: EligibilityFacts): Refusal | undefined {
   if (resources.workersAllowed === 0 || resources.finishing)
     return { kind: 'unable', code: idleCode };
   if (!facts.hasWork) return { kind: 'unable', code: 'nothing-wanted' };
+  if (facts.exceedsAllowance) return { kind: 'unable', code: 'job-traffic' };
   if (backoff !== undefined) return { kind: 'unable', code: backoff };
   const code = facts.claimed > 0 ? 'other-jobs' : 'none-free';
   if (!facts.hasMemory) return { kind: 'full', code };

@@ -1,0 +1,90 @@
+// A donor's daily limits on traffic. Full kernels on a virtual clock.
+import { expect, test } from 'vitest';
+import { resourcesClient } from '../../../kernel/clients/resources.ts';
+import { unwrap } from '../../../kernel/lib/outcome.ts';
+import { networkContract } from '../../../kernel/protocol/contracts/network.ts';
+import { seededRandom } from '../../../kernel/testing/seeded-random.ts';
+import { TestNetwork, tripled, tripleIn, type Tab } from '../testing/test-network.ts';
+
+const MiB = 2 ** 20;
+const bytesOf = (seed: string, mebibytes: number) => {
+  const bytes = new Uint8Array(mebibytes * MiB);
+  for (let at = 0; at < bytes.length; at += MiB / 4)
+    bytes.set(seededRandom(`${seed} ${at}`).bytes(16), at);
+  return bytes;
+};
+
+async function open(seed: string, donors: number, script = tripleIn(100)) {
+  const net = await TestNetwork.open(seed, { groups: 0, size: 24, script });
+  const user = await net.join('user', false);
+  for (let n = 0; n < donors; n++) await net.join(`donor ${n}`, true);
+  await net.clock.advance(10_000);
+  return { net, user, donor: net.tabs[1]! };
+}
+
+async function linkMiB({ kernel }: Tab) {
+  const { links } = unwrap(await kernel.bus.ask(networkContract, 'links', 'query', {})).body;
+  return {
+    sent: links.reduce((sum, { bytesOut }) => sum + bytesOut, 0) / MiB,
+    received: links.reduce((sum, { bytesIn }) => sum + bytesIn, 0) / MiB,
+  };
+}
+
+const todayOf = async ({ kernel }: Tab) =>
+  unwrap(await resourcesClient.getState(kernel.bus)).body.today;
+
+test('results and their copies stop at the upload limit, and other donors finish the job', async () => {
+  const script = (index: number) => ({ ms: 100, value: bytesOf(`result ${index}`, 1) });
+  const { net, donor } = await open('upload', 1, script);
+  await net.setLimits([donor], { uploadMiBPerDay: 4 });
+  const job = await net.map(10);
+  const values = job.values();
+  await net.clock.advance(60_000);
+  expect(job.reason).toContain('daily traffic limit');
+  await net.join('another', true);
+  expect(await net.settle(values)).toHaveLength(10);
+  const { sent } = await linkMiB(donor);
+  expect(sent).toBeGreaterThan(4);
+  expect(sent).toBeLessThan(5.5);
+  expect((await todayOf(donor)).uploadMiB).toBe(Math.floor(sent));
+});
+
+test('a holder at its limit serves only its own data, and the reader is told why', async () => {
+  const { net, user, donor } = await open('serving', 1);
+  const theirs = await net.settle(user.lull.put(bytesOf('theirs', 6)));
+  await net.kill([user]);
+  await net.setLimits([donor], { uploadMiBPerDay: 2 });
+  const reader = await net.join('reader', false);
+  await net.clock.advance(10_000);
+  await expect(net.settle(reader.lull.get(theirs))).rejects.toThrow('daily traffic limit');
+  expect((await linkMiB(donor)).sent).toBeLessThan(3.5);
+  const own = await net.settle(donor.lull.put(bytesOf('own', 3)));
+  expect((await net.settle(reader.lull.get(own))).size).toBe(3 * MiB);
+  await net.setLimits([donor], { uploadMiBPerDay: 100 });
+  expect((await net.settle(reader.lull.get(theirs))).size).toBe(6 * MiB);
+});
+
+test('a store takes no more than its download limit, but its user still downloads', async () => {
+  const { net, user, donor } = await open('storing', 1);
+  await net.setLimits([donor], { downloadMiBPerDay: 2 });
+  const file = await net.settle(user.lull.put(bytesOf('file', 16)));
+  await net.clock.advance(120_000);
+  expect((await linkMiB(donor)).received).toBeLessThan(8);
+  expect((await net.settle(donor.lull.get(file))).size).toBe(16 * MiB);
+});
+
+test.each([
+  ['shared files', (data: Uint8Array<ArrayBuffer>) => ({ shared: { 'data.bin': data } })],
+  ['items', (data: Uint8Array<ArrayBuffer>) => ({ inputs: { items: [data] } })],
+])('a donor takes no job whose %s exceed what is left, until it may', async (name, optionsOf) => {
+  const { net } = await open(name, 0);
+  const job = await net.map(1, optionsOf(bytesOf('data', 6)));
+  const donor = await net.join('donor', false);
+  await net.setLimits([donor], { downloadMiBPerDay: 4, storageMiB: 1 });
+  await net.donate(donor);
+  await net.clock.advance(60_000);
+  expect(job.reason).toContain('files exceed what is left of their daily download limit');
+  expect((await linkMiB(donor)).received).toBeLessThan(1);
+  await net.setLimits([donor], { downloadMiBPerDay: 100 });
+  expect(await net.settle(job.values())).toEqual(tripled(1));
+});
