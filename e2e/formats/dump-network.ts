@@ -1,5 +1,5 @@
 // Starts kernels in virtual time on what a dump's browser and store node had stored.
-import { createPrivateKey, createPublicKey, sign, verify } from 'node:crypto';
+import { createHmac, createPrivateKey, createPublicKey, sign, verify } from 'node:crypto';
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -28,6 +28,7 @@ function synchronousSigner(seed: string): Signer {
   return {
     identity: identityId(spki.slice(spkiHead.length)),
     sign: async (bytes) => new Uint8Array(sign(null, bytes, key)),
+    keyedHash: async (bytes) => new Uint8Array(createHmac('sha256', seed).update(bytes).digest()),
     verify: async (by, bytes, signature) =>
       verify(null, bytes, { ...der(spkiHead + by), type: 'spki' }, signature),
   };

@@ -84,6 +84,11 @@ export interface Signer {
   readonly identity: IdentityId;
   sign(bytes: Uint8Array): Promise<Uint8Array<ArrayBuffer>>;
   verify(identity: IdentityId, bytes: Uint8Array, signature: Uint8Array): Promise<boolean>;
+  /**
+   * 32 bytes that only this identity can derive, and that are the same each time. A signature would
+   * not do, because Safari's are random.
+   */
+  keyedHash(bytes: Uint8Array): Promise<Uint8Array<ArrayBuffer>>;
 }
 
 /**

@@ -2,7 +2,7 @@
 //
 // The identity is a 32-byte seed. It is imported once as a non-extractable CryptoKey, which
 // IndexedDB stores as such, so signing never touches the seed. The seed has a table of its own and
-// is read only for export. Without it, an identity could not move to another browser, and would be
+// is read only for export and for keyed hashes. Without it, an identity could not move to another browser, and would be
 // lost with the profile.
 import { openDB, type DBSchema, type IDBPDatabase } from 'idb';
 import { backoffMs } from '../../kernel/lib/async/backoff.ts';
@@ -21,6 +21,7 @@ export const webDigest: Digest = {
 
 export const seedBytes = 32;
 const algorithm = { name: 'Ed25519' } as const;
+const hmac = { name: 'HMAC', hash: 'SHA-256' } as const;
 /** Attempts to open the database. The page waits for them. */
 const openTriesMax = 4;
 /** RFC 8410: what comes before the seed in a PKCS #8 private key. */
@@ -169,12 +170,13 @@ function identityOf(
       return failure('storage', 'The identity could not be saved in browser storage.');
     }
   };
+  const readSeed = async () => seedInMemory ?? (await database?.get('seeds', stored.identity));
   return {
-    signer: webSigner(identityId(stored.identity), stored.working),
+    signer: webSigner(identityId(stored.identity), stored.working, readSeed),
     persistent: database !== undefined,
     exportSeed: async () => {
       try {
-        const seed = seedInMemory ?? (await database?.get('seeds', stored.identity));
+        const seed = await readSeed();
         return seed === undefined
           ? failure('not-found', 'This identity’s secret is not stored in this browser.')
           : success(seed.slice());
@@ -258,7 +260,18 @@ async function exportedPublicKey(pkcs8: Uint8Array<ArrayBuffer>): Promise<Uint8A
 const computedPublicKey = async (seed: Uint8Array): Promise<Uint8Array> =>
   (await import('@noble/ed25519')).getPublicKeyAsync(seed);
 
-function webSigner(identity: IdentityId, working: CryptoKey): Signer {
+function webSigner(
+  identity: IdentityId,
+  working: CryptoKey,
+  readSeed: () => Promise<Uint8Array<ArrayBuffer> | undefined>,
+): Signer {
+  let hashKey: Promise<CryptoKey> | undefined;
+  const importHashKey = async () => {
+    // If the browser has cleared its storage, the identity ends with this page, and any key will do.
+    const seed = await readSeed().catch(() => undefined);
+    const secret = seed ?? crypto.getRandomValues(new Uint8Array(seedBytes));
+    return crypto.subtle.importKey('raw', secret, hmac, false, ['sign']);
+  };
   /** An LRU cache: importing a public key costs more than a verification. */
   const verifying = new Map<IdentityId, Promise<CryptoKey>>();
   const keyOf = (of: IdentityId) => {
@@ -274,6 +287,10 @@ function webSigner(identity: IdentityId, working: CryptoKey): Signer {
     identity,
     sign: async (bytes) =>
       new Uint8Array(await crypto.subtle.sign(algorithm, working, viewOf(bytes))),
+    keyedHash: async (bytes) =>
+      new Uint8Array(
+        await crypto.subtle.sign(hmac, await (hashKey ??= importHashKey()), viewOf(bytes)),
+      ),
     verify: async (by, bytes, signature) => {
       try {
         return await crypto.subtle.verify(

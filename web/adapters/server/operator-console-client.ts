@@ -28,7 +28,7 @@ const refusals: Readonly<Record<number, string>> = {
 /** All methods reject with a message for the user. */
 export class OperatorClient {
   constructor(
-    private readonly signer: Signer,
+    private readonly signer: Omit<Signer, 'keyedHash'>,
     private readonly sendRequest: (path: string, request: RequestInit) => Promise<Response> = (
       ...request
     ) => fetch(...request),

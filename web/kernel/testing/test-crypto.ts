@@ -21,6 +21,7 @@ export function testSigner(seed: string): Signer {
   return {
     identity,
     sign: (bytes) => Promise.resolve(keyedHash(identity, bytes)),
+    keyedHash: (bytes) => Promise.resolve(hash(keyedHash(identity, bytes))),
     verify: (by, bytes, signature) => Promise.resolve(equalBytes(keyedHash(by, bytes), signature)),
   };
 }
