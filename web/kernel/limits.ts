@@ -312,6 +312,8 @@ export const itemAttemptsOfAnyMax = 9;
 // Results that are checked against each other (rule 14)
 /** The most donors that a job may require to agree on an item. */
 export const redundancyMax = 5;
+/** The submitter's identity, and that of the donor which `--local` starts. */
+export const ownMachinesMax = 2;
 /** A disputed part is split into at most this many. */
 export const splitFanOut = 16;
 /** A job fails as nondeterministic once most of its first 64, 128, 256... items have. */

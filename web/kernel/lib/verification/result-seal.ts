@@ -12,7 +12,7 @@ export interface Sealable {
 }
 
 /**
- * A donor signs this to derive a part's salt. A tab that closed before revealing its result
+ * A part's salt is the donor's keyed hash of this. A tab that closed before revealing its result
  * therefore produces the same seal again, while two different seals from one donor show an attempt
  * to choose later.
  */

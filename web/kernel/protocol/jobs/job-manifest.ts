@@ -2,6 +2,7 @@
 // 1).
 import * as v from 'valibot';
 import { softExpirySchema } from '../objects/retention-record.ts';
+import type { IdentityId } from '../../lib/ids.ts';
 import { largestSplitPageBytes } from '../../lib/jobs/input-pages.ts';
 import { purposeLinkCharsMax, purposeLinkForm } from '../../lib/jobs/validate-purpose.ts';
 import {
@@ -18,6 +19,7 @@ import {
   objectSegmentsMax,
   priorityMax,
   purposeCharsMax,
+  ownMachinesMax,
   redundancyMax,
   seedCharsMax,
   sharedObjectsMax,
@@ -222,6 +224,10 @@ export const jobManifestSchema = v.strictObject({
    * second vote.
    */
   known: v.optional(listOf(identityIdSchema, knownDonorsMax)),
+  /**
+   * The submitter's own machines, whose result decides an item whatever others say.
+   */
+  own: v.optional(listOf(identityIdSchema, ownMachinesMax)),
   /** Absent for a job that cannot have any. */
   layers: v.optional(listOf(layerSchema, layersMax)),
   /** Replaces the job's id as the origin of its random numbers. An integer is stored in decimal. */
@@ -263,7 +269,17 @@ export const quorumOf = ({ redundancy }: Pick<JobManifest, 'redundancy'>): numbe
 export const isVoted = (manifest: Pick<JobManifest, 'redundancy'>): boolean =>
   quorumOf(manifest) > 1;
 
-export type Checking = Pick<JobManifest, 'close' | 'comparator' | 'math' | 'votes' | 'known'>;
+export const isOwnMachine = ({ own }: Pick<JobManifest, 'own'>, identity: IdentityId): boolean =>
+  own?.includes(identity) === true;
+
+/** Whether the donor runs on the submitter's behalf, so that it is never checked or accused. */
+export const isSubmitters = (manifest: JobManifest, identity: IdentityId): boolean =>
+  identity === manifest.submitter || isOwnMachine(manifest, identity);
+
+export type Checking = Pick<
+  JobManifest,
+  'close' | 'comparator' | 'math' | 'votes' | 'known' | 'own'
+>;
 
 /**
  * What a seal commits to. It covers the rounded hash too, which could otherwise be copied from the

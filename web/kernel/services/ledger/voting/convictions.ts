@@ -7,7 +7,7 @@ import {
   type Evidence,
 } from '../../../lib/verification/liar-evidence.ts';
 import type { IdentityId } from '../../../lib/ids.ts';
-import { quorumOf, type JobManifest } from '../../../protocol/jobs/job-manifest.ts';
+import { isSubmitters, quorumOf, type JobManifest } from '../../../protocol/jobs/job-manifest.ts';
 import type { DonorResult, CheckedPart } from './part-results.ts';
 import { outvotedIn, type Outvoted } from './strict-convictions.ts';
 import { overruledIn } from './quorum.ts';
@@ -96,7 +96,7 @@ export class Convictions {
     const convicted = strikeOut(convictionWeight);
     const suspected = strikeOut(1);
     const overruled = [...tally.overruled].filter(
-      ([identity, times]) => times > 0 && identity !== this.manifest.submitter,
+      ([identity, times]) => times > 0 && !isSubmitters(this.manifest, identity),
     );
     return {
       convicted,
@@ -117,7 +117,7 @@ export class Convictions {
     for (const part of this.#disputes.keys())
       if (isSelected(part)) tally.count(this.#without(part, convicted), 1);
     return [...tally.evidence].flatMap(([identity, weight]) =>
-      identity === this.manifest.submitter ? [] : [{ identity, weight }],
+      isSubmitters(this.manifest, identity) ? [] : [{ identity, weight }],
     );
   }
 
@@ -139,7 +139,7 @@ export class Convictions {
 
   #worstIn({ evidence }: Tally, evidenceMin: number): IdentityId | undefined {
     const suspects = [...evidence].filter(
-      ([identity, weight]) => weight >= evidenceMin && identity !== this.manifest.submitter,
+      ([identity, weight]) => weight >= evidenceMin && !isSubmitters(this.manifest, identity),
     );
     return suspects.toSorted(([a, one], [b, other]) => other - one || (a < b ? -1 : 1))[0]?.[0];
   }

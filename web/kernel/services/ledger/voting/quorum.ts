@@ -21,6 +21,8 @@ export function winnerOf(
   part: CheckedPart,
   agreeingSets: readonly (readonly DonorResult[])[],
 ): readonly DonorResult[] | undefined {
+  const trusted = ownMachineResultIn(manifest, part);
+  if (trusted !== undefined) return agreeingSets.find((agreeing) => agreeing.includes(trusted));
   const [largest = [], next = []] = agreeingSets;
   if (largest.length < quorumOf(manifest) || largest.length === next.length) return undefined;
   const own = submitterResultIn(manifest, part);
@@ -31,6 +33,12 @@ export function winnerOf(
     : undefined;
 }
 
+/** The result that one of the manifest's `own` machines has computed from the start, if any. */
+export const ownMachineResultIn = (
+  { own = [] }: JobManifest,
+  { results }: CheckedPart,
+): DonorResult | undefined => own.flatMap((identity) => results.get(identity) ?? [])[0];
+
 const submitterResultIn = (manifest: JobManifest, { results }: CheckedPart) =>
   votesByItem(manifest) ? results.get(manifest.submitter) : undefined;
 
@@ -39,7 +47,7 @@ const submitterResultIn = (manifest: JobManifest, { results }: CheckedPart) =>
  */
 export function awaitsSecondRun(manifest: JobManifest, part: CheckedPart): boolean {
   const own = submitterResultIn(manifest, part);
-  if (own === undefined || part.recomputed.size > 0) return false;
+  if (own === undefined || manifest.own !== undefined || part.recomputed.size > 0) return false;
   return agreeingSetsOf(part, [...votersOf(part).values()]).some(
     (agreeing) => agreeing.length >= quorumOf(manifest) && !agreeing.includes(own),
   );

@@ -17,9 +17,12 @@ export class TrackRecords {
     private readonly job?: JobId,
   ) {
     this.#quorum = quorumOf(manifest);
-    this.#preTrusted = new Set(
-      manifest.redundancy === 'adaptive' ? [manifest.submitter, ...(manifest.known ?? [])] : [],
-    );
+    this.#preTrusted = new Set([
+      ...(manifest.own ?? []),
+      ...(manifest.redundancy === 'adaptive'
+        ? [manifest.submitter, ...(manifest.known ?? [])]
+        : []),
+    ]);
   }
 
   /** Counts the agreements in this part, and returns the donors that gained or lost trust. */

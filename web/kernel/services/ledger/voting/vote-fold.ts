@@ -7,7 +7,7 @@
 //                 and a single item without one fails
 import type { Evidence } from '../../../lib/verification/liar-evidence.ts';
 import type { EventId, IdentityId, JobId } from '../../../lib/ids.ts';
-import { quorumOf, type JobManifest } from '../../../protocol/jobs/job-manifest.ts';
+import { isSubmitters, quorumOf, type JobManifest } from '../../../protocol/jobs/job-manifest.ts';
 import type { DecidedSpan } from '../../../protocol/contracts/ledger.ts';
 import {
   checksPerReplyMax,
@@ -50,7 +50,7 @@ import { disagreementCause, findingsIn } from './findings-summary.ts';
 import { legacyVotingRules } from './legacy-voting-rules.ts';
 import { OpenParts } from './open-parts.ts';
 import type { ComputedEvent } from '../events/packed-events.ts';
-import { awaitsSecondRun, isDeclaredTied, winnerOf } from './quorum.ts';
+import { awaitsSecondRun, isDeclaredTied, ownMachineResultIn, winnerOf } from './quorum.ts';
 import { TrackRecords } from './track-records.ts';
 import { currentVotingRules, type VotingRules } from './voting-rules.ts';
 import { votesByItem } from '../../../formats/job-rules.ts';
@@ -178,10 +178,11 @@ export class Votes {
     const awaitsChecks = job.open
       ? this.#awaitsCheck(part)
       : how === 'alone' || how === 'intervals';
+    const isFinal = job.ended || ownMachineResultIn(this.manifest, part) !== undefined;
     return {
       nondeterministic: how === 'nondeterministic',
       how: others.length === 0 ? 'alone' : how === 'intervals' ? how : 'agreed',
-      provisional: !job.ended && (awaitsChecks || this.#rules.awaitsSubmitter(part)),
+      provisional: !isFinal && (awaitsChecks || this.#rules.awaitsSubmitter(part)),
       ...(near !== undefined && { near }),
       range: partPositionOf(part).range,
       others: others.map((result) => ({ by: result.event.identity, ...storedResultOf(result) })),
@@ -344,7 +345,7 @@ export class Votes {
     const result = part.verdict.agreeing[0]!;
     const { identity } = result.event;
     return (
-      identity !== this.manifest.submitter && computedAt(part, result) > this.#passedAt(identity)
+      !isSubmitters(this.manifest, identity) && computedAt(part, result) > this.#passedAt(identity)
     );
   }
 
@@ -515,6 +516,11 @@ export class Votes {
   }
 
   #verdictOf(part: CheckedPart): PartVerdict | undefined {
+    const own = ownMachineResultIn(this.manifest, part);
+    if (own !== undefined) {
+      const equal = [...part.results.values()].filter(({ key }) => key === own.key).toSorted(byId);
+      return verdictFor(equal.length > 1 ? 'agreed' : 'alone', equal);
+    }
     if (part.relayed.size > 0) {
       const agreeingSets = agreeingSetsOf(part, this.#eligible([...votersOf(part).values()])).map(
         independentResults,

@@ -11,7 +11,7 @@ import { objectsOf, type Checkpoint } from '../../../protocol/checkpoints/checkp
 import type { JobSummary } from '../../../protocol/contracts/ledger.ts';
 import { queueClient } from '../../../clients/queue.ts';
 import type { schedulerContract } from '../../../protocol/contracts/scheduler.ts';
-import { quorumOf } from '../../../protocol/jobs/job-manifest.ts';
+import { isOwnMachine, quorumOf } from '../../../protocol/jobs/job-manifest.ts';
 import type { Lane } from '../../../protocol/checkpoints/lane.ts';
 import type { ServiceContext } from '../../../service.ts';
 import { checkVerdictOf, type CheckRunner } from './check-runner.ts';
@@ -46,6 +46,9 @@ export class CheckedResumePolicy implements ResumePolicy {
   }
 
   async choose(found: readonly Checkpoint[]): Promise<Checkpoint[]> {
+    // The submitter's machine is trusted alone only with what it has computed from the start.
+    if (isOwnMachine(this.job.manifest, this.context.self.identity))
+      found = found.filter((one) => this.#isOwn(one) && (one.lane?.authors.length ?? 1) === 1);
     const chosen: Checkpoint[] = [];
     for (const span of this.#usesLanes ? [] : this.spans) {
       const inSpan = found.filter(

@@ -9,7 +9,12 @@ import { ledgerClient } from '../../../clients/ledger.ts';
 import type { JobSummary } from '../../../protocol/contracts/ledger.ts';
 import type { PartVotes } from '../../../protocol/jobs/votes.ts';
 import { sealSaltBytes, sealsNamedMax } from '../../../protocol/jobs/ledger-event.ts';
-import { quorumOf, sealedHashOf, type JobManifest } from '../../../protocol/jobs/job-manifest.ts';
+import {
+  isOwnMachine,
+  quorumOf,
+  sealedHashOf,
+  type JobManifest,
+} from '../../../protocol/jobs/job-manifest.ts';
 import type { schedulerContract } from '../../../protocol/contracts/scheduler.ts';
 import type { Range } from '../../../protocol/schemas.ts';
 import type { ServiceContext } from '../../../service.ts';
@@ -97,13 +102,17 @@ export class CommitReveal {
       const lane = from.sharedLane(answer.range);
       // A shared lane's last checkpoint gives the result away, so a seal would hide nothing.
       const isPublic = lane !== undefined || votes?.lanes !== undefined;
-      if (votes?.disputed === true || isPublic || (isTrusted && !others && !isSplit)) {
+      const countsAlone = isOwnMachine(manifest, self.identity) || (isTrusted && !isSplit);
+      if (votes?.disputed === true || isPublic || (countsAlone && !others)) {
         if (!(await this.committer.publish(job, manifest, record, run, [{ ...answer, lane }])))
           return false;
         if (isTrusted) void this.checks.maybeSpotCheck(summary);
         continue;
       }
-      const salt = (await platform.signer.sign(saltStatement(job, answer))).slice(0, sealSaltBytes);
+      const salt = (await platform.signer.keyedHash(saltStatement(job, answer))).slice(
+        0,
+        sealSaltBytes,
+      );
       const body = {
         kind: 'sealed' as const,
         ...(run.batch !== null && { batch: run.batch }),
