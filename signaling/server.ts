@@ -18,6 +18,7 @@ import { ClockSamples } from './http/clock-samples.ts';
 import { GroupDirectory, type DirectoryDoor } from './directory/directory.ts';
 import { Introductions, introductionsPath } from './webrtc/peerjs-server.ts';
 import { defaultServerLimits, type ServerLimits } from './limits.ts';
+import { isReachable } from './reachability.ts';
 import { ServerMetrics } from './metrics.ts';
 import { openOperatorApi } from './operator/operator-api.ts';
 import { ServerCluster, type ClusterBroker } from './cluster/server-cluster.ts';
@@ -222,6 +223,7 @@ export async function startServer(options: ServerOptions): Promise<RunningServer
       relay: limits.relayBytesPerDayMax > 0,
       sharesEngines: options.sharesEngines,
       ...(admission.isPrivate && { isPrivate: true }),
+      ...(isReachable(options) && { isReachable: true }),
       tunnelOrigin: options.tunnelOrigin?.(),
       identity: options.identity,
       invite: await options.invite,

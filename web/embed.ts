@@ -9,6 +9,7 @@ import { codecClient } from './adapters/workers/codec-client.ts';
 import { openStorage } from './adapters/storage/idb-storage.ts';
 import { electLeaderTab } from './adapters/profile/leader-election.ts';
 import { participationIn } from './adapters/profile/participation.ts';
+import { localDonorOf } from './adapters/profile/local-donor.ts';
 import { relayOnly } from './adapters/profile/relay-only-setting.ts';
 import { missingFeature, missingTransport } from './adapters/browser/feature-check.ts';
 import { rewriteProgram } from './adapters/workers/rewriter-client.ts';
@@ -16,7 +17,7 @@ import { fetchSiteTime } from './adapters/browser/clock-skew.ts';
 import { isLinkReplaced } from './adapters/server/replaced-link.ts';
 import { thisPagesSite } from './adapters/server/site-access.ts';
 import { asMemberOf, refusalBy } from './adapters/server/site-admission.ts';
-import { billingLoader, loadSite } from './adapters/server/site-config.ts';
+import { billingLoader, hasStrangers, loadSite } from './adapters/server/site-config.ts';
 import { trustOwnScripts } from './adapters/browser/trusted-types.ts';
 import {
   identityOfSeed,
@@ -83,13 +84,23 @@ async function serve({
     opening,
     clock.followSite(fetchSiteTime),
   ]);
+  // Node imports its identity here if it cannot run the kernel itself.
+  const localDonor =
+    imported !== null && identity.ok
+      ? await localDonorOf(identity.value.signer, location.origin)
+      : undefined;
   const lull = createLull(
     Object.assign(kernel, {
       runsCode: false,
       fetch: asMemberOf(network, thisPagesSite().fetch),
       rewrite: rewriteProgram,
       signerOf: signerOfSeed,
-      ...(site.ok && { billing: billingLoader(site.value) }),
+      warn: (message: string) => console.warn(`lull: ${message}`),
+      ...(site.ok && {
+        billing: billingLoader(site.value),
+        hasStrangers: hasStrangers(site.value, network),
+      }),
+      localDonor,
     }),
   );
   const partition = partitionFor(

@@ -19,7 +19,7 @@ import { fetchSiteTime } from './adapters/browser/clock-skew.ts';
 import { isLinkReplacedNow } from './adapters/server/replaced-link.ts';
 import { thisPagesSite } from './adapters/server/site-access.ts';
 import { asMemberOf, refusalBy } from './adapters/server/site-admission.ts';
-import { billingLoader, loadSite } from './adapters/server/site-config.ts';
+import { billingLoader, hasStrangers, loadSite } from './adapters/server/site-config.ts';
 import { trustOwnScripts } from './adapters/browser/trusted-types.ts';
 import { openIdentity, signerOfSeed } from './adapters/profile/web-crypto.ts';
 import { mountDashboard, renderErrorPage } from './dashboard/mount.tsx';
@@ -77,6 +77,7 @@ async function run(): Promise<void> {
     fetch: request,
     rewrite: rewriteProgram,
     signerOf: signerOfSeed,
+    warn: (message: string) => console.warn(`lull: ${message}`),
   });
   if (!participation.hasBegun()) host.beginVisit(isContribution, () => participation.begin());
   const lull = createLull(host, lazyAnalyzer);
@@ -171,8 +172,9 @@ async function run(): Promise<void> {
     identityPersistent: identity.value.persistent,
     firstVisit: identity.value.isNew === true,
   });
-  Object.assign(host, { billing: billingLoader(site.value) });
-  snapshots.setState({ siteFingerprint: site.value.fingerprint });
+  const trust = { hasStrangers: hasStrangers(site.value, profile.joined.network) };
+  Object.assign(host, { billing: billingLoader(site.value), ...trust });
+  snapshots.setState({ siteFingerprint: site.value.fingerprint, ...trust });
   const starter = kernelParts.then(([{ kernelStarter }, { browserMachine }, { workerSandbox }]) =>
     kernelStarter({
       clock,

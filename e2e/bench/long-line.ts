@@ -113,7 +113,15 @@ async function fileSeconds(folder: string): Promise<number> {
   for (const [index, path] of paths.entries()) await writeFile(path, texts[index]!);
   const module = join(folder, 'upper.mjs');
   await writeFile(module, fileCode);
-  const command = ['dist/terminal/main.js', 'map', module, '--quiet', '--files', ...paths];
+  const command = [
+    'dist/terminal/main.js',
+    'map',
+    module,
+    '--quiet',
+    '--redundancy=1',
+    '--files',
+    ...paths,
+  ];
   const began = performance.now();
   const output = await near(folder, process.execPath, ...command);
   if (output !== texts.map((text) => `"${text.toUpperCase()}"\n`).join(''))

@@ -43,5 +43,5 @@ if __name__ == "__main__":
     if IS_LOOP:
         report(map(analyse, names))
     else:
-        with lull.Pool(shared=["samples"], outputs=["results"]) as pool:
+        with lull.Pool(shared=["samples"], outputs=["results"], redundancy=1) as pool:
             report(pool.imap_unordered(analyse, names))

@@ -173,7 +173,7 @@ export const waitingCode = (ms: number) => `export default async (item) => {
   return item * 2;
 };`;
 
-/** Submits a job over the range [0, items), and returns its id once the tab may close. */
+/** Submits an unchecked job over the range [0, items), and returns its id once the tab may close. */
 export function submitRange(
   page: Page,
   name: string,
@@ -185,6 +185,7 @@ export function submitRange(
     name,
     code,
     inputs: { range: [0, items] as [number, number] },
+    redundancy: 1,
     ...options,
   });
 }

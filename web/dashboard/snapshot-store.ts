@@ -66,6 +66,8 @@ export interface DashboardSnapshot {
   readonly isLinkReplaced: boolean;
   /** Whether the site admits only the network of its invite link. */
   readonly isSitePrivate: boolean;
+  /** Whether anyone may join as a donor, so that jobs are checked by default. */
+  readonly hasStrangers: boolean;
   /** Why such a site does not admit this tab. */
   readonly siteRefusal: string | undefined;
   /** How far this machine's clock is ahead (negative: behind); 0 unless it is being corrected. */
@@ -140,6 +142,7 @@ export function createSnapshotStore(): SnapshotStore {
     siteOffered: '',
     isLinkReplaced: false,
     isSitePrivate: false,
+    hasStrangers: false,
     siteRefusal: undefined,
     clockAheadMs: 0,
     self: null,

@@ -53,7 +53,7 @@ async function computesFor(submitter: Page, donor: Page, way: string): Promise<v
 /** The donor must be in home b. */
 async function computesForCommandLine(shell: Shell, env: NodeJS.ProcessEnv): Promise<void> {
   await shell.write({ 'square.mjs': 'export default (n) => n * n;' });
-  const map = lull('map', 'square.mjs', '--range', '1..4', '--url', homes.url);
+  const map = lull('map', 'square.mjs', '--range', '1..4', '--redundancy', '1', '--url', homes.url);
   expect(await shell.run([...homes.into('a'), ...map], env)).toMatchObject({
     code: 0,
     stdout: '1\n4\n9\n',
@@ -131,7 +131,8 @@ async function firefoxTab(home: string) {
   return page;
 }
 
-const doubles = () => globalThis.lull.map((n: number) => 2 * n, [1, 2, 3]).values();
+const doubles = () =>
+  globalThis.lull.map((n: number) => 2 * n, [1, 2, 3], { redundancy: 1 }).values();
 const setDonating = (on: boolean) =>
   globalThis.lull.donate(on, { cores: 1, idleAfterSeconds: 0, whenBusy: 'ignore' });
 

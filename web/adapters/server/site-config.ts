@@ -2,7 +2,9 @@
 // boot document.
 import { failure, success, type Outcome } from '../../kernel/lib/outcome.ts';
 import type { KeyFingerprint } from '../../kernel/lib/identity/rotatable-key.ts';
+import { publicNetwork } from '../../kernel/lib/identity/network-key-derivation.ts';
 import type { IdentityId } from '../../kernel/lib/ids.ts';
+import { isLoopbackHostname } from '../../kernel/lib/is-loopback-hostname.ts';
 import { identityIdSchema } from '../../kernel/protocol/schemas.ts';
 import { thisPagesSite, type SiteAccess } from './site-access.ts';
 import * as v from 'valibot';
@@ -35,6 +37,7 @@ const configSchema = v.object({
   relay: v.optional(v.boolean(), false),
   sharesEngines: v.optional(v.boolean(), false),
   isPrivate: v.optional(v.boolean(), false),
+  isReachable: v.optional(v.boolean(), false),
   tunnelOrigin: v.nullish(v.string(), null),
   rates: v.fallback(v.nullable(ratesSchema), null),
   billing: v.fallback(v.nullable(billingSchema), null),
@@ -65,10 +68,16 @@ export interface Site {
   readonly invite: KeyFingerprint | null;
   /** Whether it admits only the network of that key. */
   readonly isPrivate: boolean;
+  /** Whether other machines can reach it. */
+  readonly isReachable: boolean;
   /** The present public address of `lull share`. */
   readonly tunnelOrigin: string | null;
   readonly bootDocument: string;
 }
+
+/** Whether anyone may join as a donor, so that jobs are checked unless they say otherwise. */
+export const hasStrangers = ({ isReachable }: Site, network: string): boolean =>
+  isReachable && network === publicNetwork;
 
 const billingMsMax = 3_000;
 const lastChangeIn = ({ rateHistory }: Billing) => rateHistory.at(-1)?.since ?? 0;
@@ -132,6 +141,8 @@ export async function loadSite(
       description: parsed.output.description,
       invite: parsed.output.invite,
       isPrivate: parsed.output.isPrivate,
+      // The server may not know of a proxy or tunnel in front of it.
+      isReachable: parsed.output.isReachable || !isLoopbackHostname(url.hostname),
       tunnelOrigin: parsed.output.tunnelOrigin,
       bootDocument: await boot.text(),
     });

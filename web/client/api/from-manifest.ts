@@ -4,6 +4,7 @@ import { localSettings } from '../../data/values/local-settings.ts';
 import { itemMsDefault, jobItemsMax, jobLifeMsDefault } from '../../kernel/limits.ts';
 import type { JobSummary } from '../../kernel/protocol/contracts/ledger.ts';
 import { hasCheckpoints } from '../../kernel/protocol/jobs/job-manifest.ts';
+import { defaultRedundancy } from './job-spec.ts';
 import { descriptorOf } from './runtimes.ts';
 import type { JobSpec } from './types.ts';
 
@@ -45,7 +46,7 @@ export async function fromManifest(
       ...(totalMs !== undefined && { totalMs }),
       ...(memoryMiB !== undefined && { memoryMiB }),
     },
-    redundancy: unless(redundancy, 1),
+    redundancy: manifest.own ? unless(redundancy, defaultRedundancy(manifest)) : redundancy,
     wrongMax: manifest.wrongMax,
     compare: {
       ...(close !== undefined && { close }),

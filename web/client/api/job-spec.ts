@@ -84,7 +84,8 @@ export interface JobSpec {
    * How many donors must agree on each result, up to 5. 'adaptive': two at first, then one, with
    * spot checks, once that donor's results have matched others' often enough. 'intervals': sampled
    * intervals of a long compiled program are repeated. 'audited': donors compute each item once,
-   * and your own machine recomputes a random sample. Default: 1, and nothing is checked.
+   * and your own machine recomputes a random sample. 1: nothing is checked. Default: 'adaptive', or
+   * 2 for an open job, in the public network of a site that others can reach; elsewhere 1.
    */
   readonly redundancy?: number | 'adaptive' | 'intervals' | 'audited';
   /**
@@ -313,7 +314,7 @@ export const jobOptions = {
     schema: v.union([integer(1, limits.redundancyMax).schema, v.picklist(checkedBy)]),
     expected: `${integer(1, limits.redundancyMax).expected}, "adaptive", "intervals" or "audited"`,
     description:
-      'How many donors must agree on each result, or "adaptive", "intervals" or "audited". Default: 1.',
+      'How many donors must agree on each result, or "adaptive", "intervals" or "audited". 1 turns checking off. Default: checked in the public network of a site that others can reach.',
     flag: { usage: '--redundancy <n>', parse: parseNumber },
   },
   wrongMax: {
@@ -434,8 +435,18 @@ function runtimeError(spec: JobSpec): string | undefined {
   );
 }
 
+/**
+ * How a job is checked among strangers. The caller of an open job acts on each result at once, and
+ * 'adaptive' could later withdraw it, so there two donors always agree.
+ */
+export const defaultRedundancy = ({
+  open,
+}: {
+  readonly open?: boolean | undefined;
+}): 2 | 'adaptive' => (open === true ? 2 : 'adaptive');
+
 function checkingError({
-  redundancy = 1,
+  redundancy,
   wrongMax,
   compare,
   runtime,

@@ -1,5 +1,6 @@
 // `connect()` in Node.
 import { join } from 'node:path';
+import { hasStrangers } from '../../adapters/server/site-config.ts';
 import { throwIfAborted } from '../sdk/errors.ts';
 import type { ConnectOptions, Net } from '../api/connection-types.ts';
 import { createPortConnection, type Connection } from '../sdk/remote/remote-net.ts';
@@ -18,7 +19,7 @@ import { openChannel } from './open-channel.ts';
 import { NoSiteError, openSite, type OpenedSite } from './open-site.ts';
 import { reduceRunner } from './reduce.ts';
 import { findSharedSite, sharedSiteNotice } from './shared-site.ts';
-import { defaultSiteUrl, parseSiteUrl, siteFetch } from './site.ts';
+import { defaultSiteUrl, networkOf, parseSiteUrl, siteFetch } from './site.ts';
 import { outerNamesOf } from './outer-names.ts';
 import { namesOf, noticeUnknown, optionNames } from '../sdk/option-names.ts';
 import { variableNames } from './variable-names.ts';
@@ -51,6 +52,8 @@ export interface NodeNet extends Omit<Net, 'close'>, Handover {
   submit: ModuleMethods['submit'] & Net['submit'];
   /** The site runs inside this process, so its jobs end with the connection. */
   readonly embedded: boolean;
+  /** Whether anyone may join as a donor, so that a job without `redundancy` is checked. */
+  readonly hasStrangers: boolean;
   /** Resolves when the connection has ended for any reason, and its resources are released. */
   readonly closed: Promise<void>;
   /**
@@ -168,10 +171,12 @@ async function open(
       `Timed out joining the network at ${net.site}. "npx lull doctor ${net.site}" checks the connection.`,
   );
 
+  const isAmongStrangers = hasStrangers(opened.site, await networkOf(opened.address));
   let local: Promise<LocalDonors> | undefined;
   const localDonors = () =>
     (local ??= import('./local-donors.ts').then(
-      ({ LocalDonors }) => new LocalDonors(opened.address, net.self.identity, identity),
+      ({ LocalDonors }) =>
+        new LocalDonors(opened.address, net.self.identity, identity, isAmongStrangers),
     ));
   const auditing = auditLocally(net, localDonors, options.onNotice ?? printNotice);
   cleanups.push(async () => {
@@ -199,6 +204,7 @@ async function open(
   };
   return Object.assign(net as Net & ModuleMethods, handover, {
     embedded,
+    hasStrangers: isAmongStrangers,
     closed,
     run: checkedRun(net.run.bind(net)),
     hasPythonPackage: async (name: string) => (await sitePackages()).has(name),

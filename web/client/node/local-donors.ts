@@ -1,5 +1,8 @@
 // Runs donors on the user's own cores, restricted to this user's jobs.
 import { availableParallelism, totalmem } from 'node:os';
+import { localDonorSeed } from '../../adapters/profile/local-donor.ts';
+import { signerOfSeed } from '../../adapters/profile/web-crypto.ts';
+import { bytesOfHex, hexOf } from '../../kernel/lib/bytes/bytes.ts';
 import type { IdentityId } from '../../kernel/lib/ids.ts';
 import { redundancyMax } from '../../kernel/limits.ts';
 import type { PeerInfo } from '../api/network-types.ts';
@@ -27,6 +30,8 @@ export class LocalDonors {
     private readonly address: SiteAddress,
     private readonly submitter: IdentityId,
     private readonly secret: string,
+    /** Whether the first donor takes the identity that jobs trust among strangers. */
+    private readonly isNamedInJobs = false,
   ) {}
 
   /**
@@ -40,8 +45,10 @@ export class LocalDonors {
     onNotice: (message: string) => void,
   ): Promise<void> {
     const starting = this.ensureFor({});
-    const hasOtherCores = peers.some(({ offer }) => (offer?.sandbox.workersAllowed ?? 0) > 0);
-    if (!hasOtherCores || findBrowser() === undefined) return starting;
+    const others = peers.filter(({ offer }) => (offer?.sandbox.workersAllowed ?? 0) > 0);
+    // A single stranger cannot finish a checked job.
+    if (others.length < (this.isNamedInJobs ? 2 : 1) || findBrowser() === undefined)
+      return starting;
     starting.catch((error: unknown) =>
       onNotice(`This machine's cores stay unused. ${messageOf(error)}`),
     );
@@ -54,14 +61,20 @@ export class LocalDonors {
   async ensureFor(spec: Pick<JobSpec, 'redundancy'>): Promise<void> {
     const count = quorumOf(spec);
     while (this.#donors.length < count)
-      this.#donors.push(
-        HeadlessDonor.start(
-          this.address,
-          this.#limits(Math.ceil(availableParallelism() / (this.#donors.length === 0 ? 1 : count))),
-          { runsOthersCode: false },
-        ),
-      );
+      this.#donors.push(this.#startDonor(this.#donors.length === 0, count));
     await Promise.all(this.#donors);
+  }
+
+  async #startDonor(isFirst: boolean, count: number): Promise<HeadlessDonor> {
+    const seed =
+      isFirst && this.isNamedInJobs
+        ? await localDonorSeed(await signerOfSeed(bytesOfHex(this.secret)), this.address.origin)
+        : undefined;
+    return HeadlessDonor.start(
+      this.address,
+      this.#limits(Math.ceil(availableParallelism() / (isFirst ? 1 : count))),
+      { runsOthersCode: false, ...(seed && { secret: hexOf(seed) }) },
+    );
   }
 
   /**

@@ -65,7 +65,7 @@ function describeWait(wait: WaitCause): string {
     case 'unclaimed':
       return `No donor is running the job.${wait.constraints.length > 0 ? ` Donors report: ${wait.constraints.join('; ')}.` : ''}${wait.memory ? describeShortfall(wait.memory) : ''}`;
     case 'too-few-donors':
-      return `Waiting for more donors: ${wait.quorum} in one group must agree on each result, and no group has more than ${wait.largestGroup}.`;
+      return `Waiting for more donors: ${wait.quorum} in one group must agree on each result, and no group has more than ${wait.largestGroup}. To accept unchecked results, submit the job with redundancy: 1.`;
     case 'silent-home':
       return `Waiting for group ${wait.group}, which coordinates the job and does not respond.`;
     case 'silent-leaseholder':

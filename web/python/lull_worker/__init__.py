@@ -232,7 +232,8 @@ def _arrange_files(outputs: Iterable[str] = (), reports_reads: bool = False, **l
     if _call_files is not None:
         _call_files.end()
         mirror_folders(**layout)
-        _call_files.configure(list(outputs), reports_reads)
+        # What a call reads depends on its interpreter's caches, so honest donors would disagree.
+        _call_files.configure(list(outputs), reports_reads and not _worker.is_checked)
 
 
 def _seed_default_generators() -> None:

@@ -31,6 +31,7 @@ export const networkInfoOf = (net: NodeNet, about: GatewayInfo) => ({
   others: countOtherPeers(net),
   version,
   embedded: net.embedded,
+  hasStrangers: net.hasStrangers,
   ...about,
 });
 

@@ -258,6 +258,7 @@ const standing: PropertiesOf<Standing> = {
 
 const network: PropertiesOf<ReturnType<typeof networkInfoOf>> = {
   embedded: flag('No site was named or running, so the gateway computes on this machine alone.'),
+  hasStrangers: flag('Anyone may join as a donor, so a job without redundancy is checked.'),
   network: {
     type: ['string', 'null'],
     description:

@@ -43,7 +43,11 @@ export async function checkPackages(
   try {
     for (const name of command.packages) {
       const began = performance.now();
-      const job = net.map(programs[name], [0], { name: `Check ${name}`, runtime: 'python' });
+      const job = net.map(programs[name], [0], {
+        name: `Check ${name}`,
+        runtime: 'python',
+        redundancy: 1,
+      });
       const timer = command.quiet ? undefined : reportStalls(job, context);
       const outcome = await Promise.race([interrupted, verdictOf(job)]).finally(() =>
         clearInterval(timer),

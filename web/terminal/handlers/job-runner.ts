@@ -79,10 +79,7 @@ export async function runJobCommand(
   context: CommandContext,
 ): Promise<number> {
   const files = new InputFiles();
-  const reads = 'input' in command && {
-    shared: command.shared,
-    redundancy: command.options.redundancy,
-  };
+  const reads = 'input' in command && { shared: command.shared };
   const outputs = new PythonOutputs({ outputs: command.outputs, ...reads }, files, context);
   const hasOutputs = command.outputs.length > 0;
   let net: NodeNet | undefined;

@@ -1,4 +1,5 @@
 // A single-line progress bar for a terminal.
+import { withOptOutFlag } from '../../data/text/opt-out.ts';
 import type { JobStatusReport } from './job-status.ts';
 import { doneCount, totalCount } from '../../kernel/lib/jobs/item-counts.ts';
 
@@ -7,7 +8,8 @@ const integerFormat = new Intl.NumberFormat('en', { maximumFractionDigits: 0 });
 
 /** A job's progress in at most `columns` characters. */
 export function progressLine(status: JobStatusReport, columns: number): string {
-  const { state, activity, reason, progress } = status;
+  const { state, activity, progress } = status;
+  const reason = withOptOutFlag(status.reason);
   const fit = (line: string) => line.slice(0, Math.max(0, columns - 1));
   if ((state === 'uploading' || activity.kind === 'uploading') && reason !== '') return fit(reason);
   const { failed, computedLocally, reused, ratePerSecond, etaSeconds } = progress;

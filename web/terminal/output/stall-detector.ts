@@ -1,6 +1,7 @@
 // Detects that a job makes no progress, and reports why. There is no progress bar to show that when
 // standard error is a file.
 import type { JobStatusReport } from './job-status.ts';
+import { withOptOutFlag } from '../../data/text/opt-out.ts';
 import { isTransferring, isWaitingFor } from '../../kernel/lib/jobs/activity.ts';
 
 const stallMs = 10_000;
@@ -35,9 +36,9 @@ export class StallDetector {
       isWaitingFor(job, 'evictable-results') ||
       ((state === 'queued' || state === 'running') && decided < progress.items);
     if (!isWaiting || decided !== this.#decided) [this.#decided, this.#since] = [decided, nowMs];
-    if (nowMs - this.#since < stallMs || reason === '' || reason === this.#reported)
-      return undefined;
+    const isDue = nowMs - this.#since >= stallMs || isWaitingFor(job, 'too-few-donors');
+    if (!isDue || reason === '' || reason === this.#reported) return undefined;
     this.#reported = reason;
-    return reason;
+    return withOptOutFlag(reason);
   }
 }

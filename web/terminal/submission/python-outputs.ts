@@ -25,7 +25,6 @@ export const guardDeclaration = `\n_lull_guard = {'remedy': 'Run such items in y
 interface FileOptions {
   readonly outputs: readonly string[];
   readonly shared?: readonly string[];
-  readonly redundancy?: unknown;
 }
 
 export class PythonOutputs {
@@ -44,7 +43,7 @@ export class PythonOutputs {
   }
 
   async #open(): Promise<PythonSession> {
-    const { outputs, shared: flags, redundancy } = this.options;
+    const { outputs, shared: flags } = this.options;
     const roots = await Promise.all((flags ?? []).map(parseSharedFlag));
     const hasOutputs = outputs.length > 0;
     const shared = hasOutputs
@@ -55,7 +54,7 @@ export class PythonOutputs {
     try {
       await python.request({
         command: 'open-outputs',
-        options: { ...(hasOutputs && { outputs }), shared, redundancy: redundancy ?? 1 },
+        options: { ...(hasOutputs && { outputs }), shared },
         is_submitter: flags !== undefined,
       });
       return python;

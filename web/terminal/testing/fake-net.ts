@@ -70,6 +70,7 @@ export function fakeNet(
     site: 'http://localhost:8787',
     self: { identity: jobId, name: 'calm-otter' },
     embedded: false,
+    hasStrangers: false,
     closed: new Promise(() => undefined),
     map: (code: string, inputs: JobSpec['inputs'], options: object) =>
       submit({ ...options, code, inputs }),

@@ -209,6 +209,7 @@ export class TestGateway {
     const submit = net.submit.bind(net);
     return Object.assign(net as typeof net & ModuleMethods, {
       embedded: false,
+      hasStrangers: false,
       closed: closed.promise,
       close: stop,
       soleCopies: async () => soleCopies.ids,

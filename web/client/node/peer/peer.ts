@@ -9,7 +9,8 @@ import { countLines } from '../../../../worker/codec/count-lines.ts';
 import { browserClock } from '../../../adapters/browser/browser-clock.ts';
 import { browserRandom } from '../../../adapters/browser/browser-random.ts';
 import { fetchSiteTime } from '../../../adapters/browser/clock-skew.ts';
-import { billingLoader, type Site } from '../../../adapters/server/site-config.ts';
+import { billingLoader, hasStrangers, type Site } from '../../../adapters/server/site-config.ts';
+import { localDonorOf } from '../../../adapters/profile/local-donor.ts';
 import { signerOfSeed } from '../../../adapters/profile/web-crypto.ts';
 import { workerCoder } from '../../../adapters/workers/worker-erasure-coder.ts';
 import { stubMachine, noSandbox } from '../../embed/stub-ports.ts';
@@ -104,6 +105,8 @@ export async function startPeer({
       signerOf: signerOfSeed,
       billing: billingLoader(site, access),
       fetch: access.fetch,
+      hasStrangers: hasStrangers(site, joined.network),
+      localDonor: await localDonorOf(signer, address.origin),
     }),
   );
   const start = kernelStarter({

@@ -1,5 +1,6 @@
 // What the SDK needs from its environment, in a page, an embedded frame or Node.
 import type { OutdatedCause } from '../../../kernel/lib/jobs/activity.ts';
+import type { IdentityId } from '../../../kernel/lib/ids.ts';
 import type { Cancel, Clock, Random, Signer } from '../../../kernel/platform.ts';
 import type { Billing } from '../../../kernel/protocol/operator/price-schema.ts';
 import type { Bus } from '../../../kernel/service.ts';
@@ -24,6 +25,12 @@ export interface KernelHost {
   readonly fetch?: (path: string, init?: RequestInit) => Promise<Response>;
   /** Derives a key pair from a secret of 32 bytes, for app credentials. */
   readonly signerOf?: (seed: Uint8Array<ArrayBuffer>) => Promise<Signer>;
+  /** Tells a page's developer why a job cannot finish. Node has `onWait` for that. */
+  readonly warn?: (message: string) => void;
+  /** Whether strangers may compute here, known once the kernel has started. Default: false. */
+  readonly hasStrangers?: boolean;
+  /** The identity of the donor that this program may start on its own machine. */
+  readonly localDonor?: IdentityId | undefined;
   /** The site's prices and stores, known once the kernel has started. */
   readonly billing?: () => Promise<Billing>;
 }

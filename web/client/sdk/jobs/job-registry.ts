@@ -46,7 +46,7 @@ export class JobRegistry implements JobFeed {
     readonly find: (id: string) => Promise<JobHandle>,
   ) {
     const bus = () => host.bus();
-    this.#stalls = new StallMonitor(bus, () => this.#updateHandles());
+    this.#stalls = new StallMonitor(bus, () => this.#updateHandles(), host.warn);
     void host.outdated?.then((cause) => this.#stalls.markOutdated(cause));
     this.#jobHost = {
       bus,

@@ -38,7 +38,7 @@ it.each([
     '"redundancy" must be an integer from 1 to 5, "adaptive", "intervals" or "audited", not 9.',
   ],
   [{ redundancy: 2, compare: { close: 0 } }, 'bad-input', '"compare.close" must be a number'],
-  [{ compare: { close: 1e-9 } }, 'bad-input', 'add the redundancy "adaptive"'],
+  [{ redundancy: 1, compare: { close: 1e-9 } }, 'bad-input', 'add the redundancy "adaptive"'],
   [{ redundancy: 'intervals' }, 'bad-input', 'is for compiled programs'],
   [{ redundancy: 2, compare: { close: 1e-9, sameEngine: true } }, 'bad-input', 'exactly one of'],
   [{ redundancy: 2, compare: null }, 'bad-input', '"compare" must be an object'],

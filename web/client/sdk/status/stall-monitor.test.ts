@@ -84,7 +84,7 @@ test('a checked job says that no group has enough donors', async () => {
   const job = await net.map(10, { redundancy: 3 });
   await net.eventually(() => job.reason !== '', 30_000);
   expect(job.reason).toBe(
-    'Waiting for more donors: 3 in one group must agree on each result, and no group has more than 2.',
+    'Waiting for more donors: 3 in one group must agree on each result, and no group has more than 2. To accept unchecked results, submit the job with redundancy: 1.',
   );
 });
 

@@ -1,18 +1,20 @@
 // Finds out why a job is stalled. Only the donors know why they do not run it, so the groups that
 // it depends on are probed.
+import { describeActivity } from '../../../data/text/describe-activity.ts';
 import { GroupCaller } from '../../../kernel/group-caller.ts';
 import type { GroupId, JobId } from '../../../kernel/lib/ids.ts';
 import { ledgerClient } from '../../../kernel/clients/ledger.ts';
 import { membershipClient } from '../../../kernel/clients/membership.ts';
 import { networkClient } from '../../../kernel/clients/network.ts';
+import type { Census } from '../../../kernel/protocol/contracts/census.ts';
 import type { Obstacle } from '../../../kernel/protocol/contracts/network.ts';
 import type { JobSummary } from '../../../kernel/protocol/contracts/ledger.ts';
 import { schedulerClient } from '../../../kernel/clients/scheduler.ts';
 import { trackerClient } from '../../../kernel/clients/tracker.ts';
-import { quorumOf } from '../../../kernel/protocol/jobs/job-manifest.ts';
+import { isOwnMachine, isVoted, quorumOf } from '../../../kernel/protocol/jobs/job-manifest.ts';
 import type { Bus } from '../../../kernel/service.ts';
 import { exclusionOf, type MemberReply } from './job-status.ts';
-import { stallCause } from './stall-cause.ts';
+import { donates, isWilling, stallCause, type Voters } from './stall-cause.ts';
 import {
   isWaitingFor,
   type JobActivity,
@@ -26,6 +28,8 @@ import { undecidedCount } from '../../../kernel/lib/jobs/item-counts.ts';
 const probeEveryMs = 5_000;
 /** Long enough for other groups to be invited and to start. */
 const stallMs = 10_000;
+/** A job with votes is probed sooner, but only to learn whether it has enough donors. */
+const quorumProbeMs = 1_500;
 const probeTimeoutMs = 12_000;
 /** How many current leaseholders are probed, and likewise how many recent ones. */
 const sampledGroupsMax = 3;
@@ -35,10 +39,12 @@ const running: JobActivity = { kind: 'running' };
 const decidedOf = ({ committed, failed }: JobSummary) => committed + failed;
 const hasWork = (job: JobSummary) =>
   (job.state === 'queued' || job.state === 'running') &&
-  (undecidedCount(job) > 0 || isWaitingFor(job, 'audit'));
+  (undecidedCount(job) > 0 || isWaitingFor(job, 'audit', 'last-checks'));
+const lacksDonors = (job: Pick<Stall, 'activity'>) => isWaitingFor(job, 'too-few-donors');
 
 interface Stall {
   readonly decided: number;
+  readonly since: number;
   probeAt: number;
   /** What the last probe found. */
   activity: JobActivity;
@@ -53,6 +59,7 @@ export class StallMonitor {
   constructor(
     private readonly bus: () => Bus,
     private readonly onChange: () => void,
+    private readonly warn: (message: string) => void = () => undefined,
   ) {}
 
   markOutdated(cause: OutdatedCause): void {
@@ -74,7 +81,9 @@ export class StallMonitor {
     const applies = isWaitingFor(job, 'audit')
       ? activity.kind === 'auditing'
       : ['waiting', 'loading'].includes(activity.kind) &&
-        (isUnexplained || isWaitingFor(stall, 'no-storage'));
+        (isUnexplained ||
+          isWaitingFor(stall, 'no-storage') ||
+          (lacksDonors(stall) && isWaitingFor(job, 'last-checks')));
     return applies ? { ...job, activity } : job;
   }
 
@@ -82,12 +91,11 @@ export class StallMonitor {
   async refresh(jobs: readonly JobSummary[], now: number): Promise<void> {
     const waiting = jobs.filter(hasWork).map((job) => {
       const [stall, decided] = [this.#stalls.get(job.id), decidedOf(job)];
+      const probeAt = now + (isVoted(job.manifest) ? quorumProbeMs : stallMs);
       return {
         job,
         stall:
-          stall?.decided === decided
-            ? stall
-            : { decided, probeAt: now + stallMs, activity: running },
+          stall?.decided === decided ? stall : { decided, since: now, probeAt, activity: running },
       };
     });
     this.#stalls = new Map(waiting.map(({ job, stall }) => [job.id, stall]));
@@ -101,7 +109,10 @@ export class StallMonitor {
     this.#nextProbeAt = next.stall.probeAt = now + probeEveryMs;
     this.#isProbing = true;
     const ask = isWaitingFor(next.job, 'audit') ? probeAudit : probe;
-    next.stall.activity = await ask(this.bus(), next.job).finally(() => (this.#isProbing = false));
+    const activity = await ask(this.bus(), next.job).finally(() => (this.#isProbing = false));
+    const { stall } = next;
+    if (lacksDonors({ activity }) && !lacksDonors(stall)) this.warn(describeActivity(activity));
+    stall.activity = lacksDonors({ activity }) || now >= stall.since + stallMs ? activity : running;
     this.onChange();
   }
 }
@@ -141,7 +152,9 @@ async function probe(bus: Bus, job: JobSummary): Promise<JobActivity> {
     shortfalls: [] as MemoryShortfall[],
     silentHome: undefined as GroupId | undefined,
     silentLeaseholder: undefined as GroupId | undefined,
-    census: null,
+    voters: undefined as Voters | undefined,
+    // Whether a job with votes can finish depends on other groups, even while a donor runs it.
+    census: isVoted(job.manifest) ? await censusOf(bus) : null,
     obstacle: await obstacleOf(bus),
   };
   for (const group of new Set([home, ...current, ...recent])) {
@@ -155,13 +168,34 @@ async function probe(bus: Bus, job: JobSummary): Promise<JobActivity> {
       }
     else if (group === home && job.away) facts.silentHome = home;
     else if (current.includes(group)) facts.silentLeaseholder ??= group;
+    if (reply.ok && isVoted(job.manifest))
+      facts.voters = withGroup(facts.voters, group, reply.value.body.members, job);
     if (reply.ok && facts.exclusions.includes(''))
       return activityOf(stallCause(facts), loadingOf(reply.value.body.members));
   }
-  const tracker = await trackerClient.getCensus(bus);
-  return activityOf(
-    stallCause({ ...facts, census: tracker.ok ? tracker.value.body.census : null }),
-  );
+  return activityOf(stallCause({ ...facts, census: facts.census ?? (await censusOf(bus)) }));
+}
+
+async function censusOf(bus: Bus): Promise<Census | null> {
+  const reply = await trackerClient.getCensus(bus);
+  return reply.ok ? reply.value.body.census : null;
+}
+
+function withGroup(
+  before: Voters | undefined,
+  group: GroupId,
+  members: readonly MemberReply[],
+  { manifest }: JobSummary,
+): Voters {
+  const willing = members.filter((member) => isWilling(exclusionOf(member)));
+  const own = members.filter(({ identity }) => isOwnMachine(manifest, identity));
+  return {
+    willing: Math.max(before?.willing ?? 0, new Set(willing.map(({ identity }) => identity)).size),
+    hasOwnMachine:
+      before?.hasOwnMachine === true ||
+      own.some(({ standing }) => standing && donates(standing.excludedBy)),
+    probed: [...(before?.probed ?? []), group],
+  };
 }
 
 async function obstacleOf(bus: Bus): Promise<Obstacle | null> {

@@ -18,6 +18,7 @@ import { withResolvedLayers } from '../spec/resolve-layers.ts';
 import { fetchObjectBytes, objectIdOf } from '../storage/put-get-objects.ts';
 import { StagedUploads } from '../storage/staged-uploads.ts';
 import { preparationOf } from '../runtimes/preparation.ts';
+import { chooseCheck } from './default-check.ts';
 import { JobQuota } from './job-quota.ts';
 import { JobUploads } from './job-uploads.ts';
 import { checkSpec } from '../spec/validate-spec.ts';
@@ -124,8 +125,12 @@ export class JobSubmitter {
   async #announce(handle: JobHandle, spec: JobSpec, uploads: JobUploads): Promise<void> {
     const { host, kernel, jobs } = this;
     throwIfAborted(spec.signal);
-    checkSpec(spec);
-    const resolved = await kernel.retryOnRestart(() => withResolvedLayers(host.bus(), spec));
+    const check = chooseCheck(spec, host);
+    checkSpec({ ...spec, redundancy: check.redundancy });
+    const resolved = {
+      ...(await kernel.retryOnRestart(() => withResolvedLayers(host.bus(), spec))),
+      ...check,
+    };
     const files = await this.#prepareFiles(resolved, (message) =>
       handle.lifecycle.report('preparation', message),
     );

@@ -11,6 +11,7 @@ import { listSharedFiles, type SharedFileInput } from '../inputs/list-shared-fil
 import type { KernelHost } from '../host/kernel-host.ts';
 import { isEarlierInput, isResultsInput } from '../../api/data.ts';
 import { copyResults } from '../jobs/copy-results.ts';
+import type { ChosenCheck } from './default-check.ts';
 import { copyInput } from './copy-input.ts';
 import type { JobHandle } from '../jobs/job-handle.ts';
 import { uploadInputs } from '../inputs/upload-inputs.ts';
@@ -42,7 +43,7 @@ interface UploadedJob {
 /** `preparedFiles` replace the files that the job's options list. @throws LullError */
 export async function uploadJob(
   { host, readObject, findJob }: JobUploadDeps,
-  resolved: ResolvedSpec,
+  resolved: ResolvedSpec & ChosenCheck,
   preparedFiles: readonly SharedFileInput[] | undefined,
   { put, hold, nonce }: JobUploads,
   lifecycle: Pick<JobLifecycle, 'report'>,
@@ -110,7 +111,10 @@ export async function uploadJob(
     ...(rerun && { rerun }),
     files,
     columns,
-    checking: await checkingFields(bus(), spec),
+    checking: {
+      ...(await checkingFields(bus(), spec)),
+      ...(resolved.own && { own: resolved.own }),
+    },
   });
   return { manifest, notes };
 }

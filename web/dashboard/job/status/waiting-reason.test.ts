@@ -77,14 +77,23 @@ describe('the waiting reason', () => {
     });
   });
 
-  it.each([
-    [{ cause: 'too-few-donors', quorum: 3, largestGroup: 2 }, null],
-    [{ cause: 'unclaimed', constraints: ['not enough memory'] }, 'anyway'],
-  ] as const)('passes on the reason of the job in a group without donors: %j', (cause, remedy) => {
-    const job = jobWith({ kind: 'waiting', ...cause });
+  it('names the control that turns checking off if a second donor is missing', () => {
+    const job = jobWith({ kind: 'waiting', cause: 'too-few-donors', quorum: 2, largestGroup: 1 });
+    expect(of({ job, resources: off })).toEqual({
+      message: expect.stringContaining('with “Check the results” turned off'),
+      remedy: 'anyway',
+    });
+  });
+
+  it('passes on the reason of the job in a group without donors', () => {
+    const job = jobWith({
+      kind: 'waiting',
+      cause: 'unclaimed',
+      constraints: ['not enough memory'],
+    });
     expect(
       of({ job, resources: off, hasOtherGroups: true, waitsFor: '2 members: not donating.' }),
-    ).toEqual({ message: job.reason, remedy });
+    ).toEqual({ message: job.reason, remedy: 'anyway' });
   });
 
   it('offers to compute here when the network has no donor', () => {

@@ -5,6 +5,7 @@ import type { ResourceState } from '../../../kernel/protocol/contracts/resources
 import { isOverridableReason, reasonLabel } from '../../../kernel/protocol/donors/idle-reasons.ts';
 import { isWaitingFor } from '../../../kernel/lib/jobs/activity.ts';
 import { plural } from '../../../data/text/format.ts';
+import { withOptOutControl } from '../../../data/text/opt-out.ts';
 
 /** 'anyway': this machine could compute its user's job at once. 'donate': it is someone else's. */
 export type WaitingRemedy = 'donate' | 'anyway' | null;
@@ -72,10 +73,12 @@ export function waitingReasonOf({
   behind,
   waitsFor,
 }: WaitingFacts): WaitingReason | null {
-  const own =
-    job.reason === '' || (job.open && left === 0) ? null : { message: job.reason, remedy: null };
+  const message = withOptOutControl(job.reason);
+  const own = message === '' || (job.open && left === 0) ? null : { message, remedy: null };
   const awaitsAudit = mine && isWaitingFor(job, 'audit');
-  if (job.state === 'paused' || (left === 0 && !awaitsAudit) || resources === null) return own;
+  const lacksVoter = isWaitingFor(job, 'too-few-donors');
+  if (job.state === 'paused' || (left === 0 && !awaitsAudit && !lacksVoter) || resources === null)
+    return own;
   const { donating, reason } = resources;
   const remedy: WaitingRemedy = !canComputeAnyway(resources)
     ? null
@@ -89,6 +92,7 @@ export function waitingReasonOf({
       message: 'Before you get the results, this machine has to recompute a random sample of them.',
       remedy,
     };
+  if (lacksVoter) return { message, remedy };
   const { activity } = job;
   const lacksDonor = isWaitingFor(job, 'no-idle-donor', 'no-server', 'unclaimed');
   // The page knows more about its own group than the job's reason does, but less about other
@@ -100,8 +104,8 @@ export function waitingReasonOf({
     (lacksDonor && !hasOtherGroups && !('memory' in activity));
   if (!isGeneral)
     return hasOtherGroups || waitsFor === ''
-      ? { message: job.reason, remedy: lacksDonor ? remedy : null }
-      : { message: `${job.reason} ${waitsFor}`, remedy };
+      ? { message, remedy: lacksDonor ? remedy : null }
+      : { message: `${message} ${waitsFor}`, remedy };
   if (donors === 0 && !donating) return { message: 'The job is waiting for a donor.', remedy };
   if (behind)
     return {

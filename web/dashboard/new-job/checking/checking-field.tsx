@@ -7,6 +7,7 @@ import {
   comparisonOf,
   offersIntervals,
   redundancyOf,
+  withDefaultCheck,
   wrongMaxOf,
   type CheckingDraft,
 } from '../draft/checking-draft.ts';
@@ -22,14 +23,24 @@ interface Props {
 }
 
 export function CheckingField({ trial, ...props }: Props & { readonly trial: Trial | undefined }) {
-  const { draft, onChange } = props;
+  const { error, onChange } = props;
+  const hasStrangers = useSnapshot((snapshot) => snapshot.hasStrangers);
+  const draft = withDefaultCheck(props.draft, hasStrangers);
   const current = trial !== undefined && codeOf(trial.draft) === codeOf(draft) ? trial : undefined;
   const items = itemCount(draft) || (current?.items ?? 0);
   const isAudited = draft.checked && redundancyOf(draft) === 'audited';
   const hint = (
     <>
       {draft.checked ? (
-        <CheckingCost draft={draft} trial={current} items={items} />
+        <CheckingCost
+          draft={draft}
+          trial={current}
+          items={items}
+          trustsOwnMachine={
+            hasStrangers &&
+            (props.draft.checked === undefined || redundancyOf(draft) === 'adaptive')
+          }
+        />
       ) : (
         'Each item is computed once, and its result is not verified.'
       )}
@@ -42,10 +53,10 @@ export function CheckingField({ trial, ...props }: Props & { readonly trial: Tri
     <Checkbox
       label="Check the results"
       hint={hint}
-      on={draft.checked}
-      onChange={(checked) => onChange({ checked })}
+      on={draft.checked === true}
+      onChange={(checked) => onChange({ checked: checked === hasStrangers ? undefined : checked })}
     >
-      {draft.checked ? <CheckingChoices {...props} /> : null}
+      {draft.checked ? <CheckingChoices draft={draft} error={error} onChange={onChange} /> : null}
     </Checkbox>
   );
 }
@@ -54,10 +65,12 @@ function CheckingCost({
   draft,
   trial,
   items,
+  trustsOwnMachine,
 }: {
   draft: Draft;
   trial: Trial | undefined;
   items: number;
+  trustsOwnMachine: boolean;
 }) {
   const { lull, trials } = useDeps();
   const [trusted, setTrusted] = useState<readonly string[]>([]);
@@ -82,6 +95,7 @@ function CheckingCost({
       itemMs: times.length === 0 ? undefined : times.reduce((sum, ms) => sum + ms) / times.length,
     },
     wrongMaxOf(draft.checking),
+    trustsOwnMachine,
   );
 }
 
@@ -94,7 +108,7 @@ function CheckingChoices({ draft, error, onChange }: Props) {
     id: `job-checking-${key}`,
     value: checking[key],
     onChange: ({ target }: { target: { value: string } }) =>
-      onChange({ checking: { ...checking, [key]: target.value } }),
+      onChange({ checked: true, checking: { ...checking, [key]: target.value } }),
   });
   const typed = {
     'aria-invalid': error !== undefined,

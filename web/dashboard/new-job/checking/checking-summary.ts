@@ -12,12 +12,17 @@ export function describeChecking(
   redundancy: JobManifest['redundancy'],
   forecast: CheckingForecast,
   wrongMax = wrongMaxDefault,
+  trustsOwnMachine = false,
 ): string {
   if (redundancy === 'audited') return describeAudit(forecast, wrongMax);
   const { donors } = forecast;
   const needed = quorumOf({ redundancy });
-  if (donors < needed)
-    return `This method needs at least ${needed} donors, and ${donors === 0 ? 'none is' : donors === 1 ? 'only one is' : `only ${donors} are`} online. The job waits for them.`;
+  if (donors < needed) {
+    const online = `${donors === 0 ? 'none is' : donors === 1 ? 'only one is' : `only ${donors} are`} online`;
+    return trustsOwnMachine
+      ? `Your own machine computes an item once. Otherwise two donors compute it, and ${online}: the job then waits, unless you turn this off.`
+      : `This method needs at least ${needed} donors, and ${online}. The job waits for them.`;
+  }
   if (redundancy === 'intervals') return describeIntervals(forecast);
   if (redundancy === 'adaptive')
     return `${describeDonorRecords(forecast)} ${describeAdaptive(forecast)} ${collusionWarning}`;

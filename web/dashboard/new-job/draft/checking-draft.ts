@@ -1,7 +1,7 @@
 // The form's checking settings, and their conversion to and from job options.
 import * as v from 'valibot';
 import { descriptorOf, type Runtime } from '../../../client/api/runtimes.ts';
-import { jobOptions } from '../../../client/api/job-spec.ts';
+import { defaultRedundancy, jobOptions } from '../../../client/api/job-spec.ts';
 import { valueError } from '../../../client/api/option.ts';
 import type { StoredOptions } from '../../../client/api/from-manifest.ts';
 import { wrongMaxDefault } from '../../../kernel/limits.ts';
@@ -21,7 +21,7 @@ export type CheckingDraft = v.InferOutput<typeof checkingSchema>;
 /** The fields of the form that decide how a job is checked. */
 interface CheckingFields {
   readonly runtime: Runtime;
-  readonly checked: boolean;
+  readonly checked: boolean | undefined;
   readonly checking: CheckingDraft;
 }
 
@@ -54,10 +54,21 @@ export const comparisonOf = ({ method, compare }: CheckingDraft): CheckingDraft[
 export const wrongMaxOf = ({ wrongMax }: CheckingDraft): number =>
   Number(wrongMax ?? wrongMaxDefault);
 
+/** Fills in what the network's default means, for a draft that leaves the choice to it. */
+export function withDefaultCheck<D extends CheckingFields & { readonly open: boolean }>(
+  draft: D,
+  hasStrangers: boolean,
+): D {
+  if (draft.checked !== undefined) return draft;
+  if (!hasStrangers) return { ...draft, checked: false };
+  const method = `${defaultRedundancy(draft)}` as const;
+  return { ...draft, checked: true, checking: { ...defaultChecking, method } };
+}
+
 export function checkingOptions(
   draft: CheckingFields,
 ): Pick<JobSpec, 'redundancy' | 'wrongMax' | 'compare'> {
-  if (!draft.checked) return {};
+  if (draft.checked !== true) return draft.checked === false ? { redundancy: 1 } : {};
   const redundancy = redundancyOf(draft);
   const { close, module, wrongMax } = draft.checking;
   const compare = comparisonOf(draft.checking);
@@ -88,7 +99,7 @@ export const checkingOf = ({
   compare: { close, module, sameEngine } = {},
 }: Pick<StoredOptions, 'redundancy' | 'wrongMax' | 'compare'>): CheckingDraft => ({
   ...defaultChecking,
-  ...(redundancy && { method: String(redundancy) as CheckingDraft['method'] }),
+  ...(redundancy && redundancy !== 1 && { method: String(redundancy) as CheckingDraft['method'] }),
   ...(wrongMax && { wrongMax: String(wrongMax) }),
   ...(close && { compare: 'close', close: String(close) }),
   ...(module && { compare: 'module', module }),

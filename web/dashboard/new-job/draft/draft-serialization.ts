@@ -37,7 +37,7 @@ const draftSchema = v.strictObject({
   storedArgs: v.optional(v.record(v.string(), v.pipe(v.string(), v.hexadecimal())), {}),
   open: v.optional(v.boolean(), false),
   logsFileUse: v.optional(v.boolean(), false),
-  checked: v.optional(v.boolean(), false),
+  checked: v.optional(v.boolean()),
   checking: v.optional(checkingSchema, defaultChecking),
   ...Object.fromEntries(optionFields.map(({ key }) => [key, v.optional(text(1_000), '')])),
   /** The form shows them, and the SDK validates them. */

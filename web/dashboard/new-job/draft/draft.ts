@@ -44,7 +44,8 @@ export interface Draft extends InputDraft, OptionDraft {
   /** Input can be appended later, so it may be empty at first. */
   readonly open: boolean;
   /** Others check the results. */
-  readonly checked: boolean;
+  /** Undefined leaves the choice to the network's default. */
+  readonly checked: boolean | undefined;
   readonly checking: CheckingDraft;
   /** Appends the files that a compiled program used to its log. */
   readonly logsFileUse: boolean;
@@ -70,7 +71,7 @@ export const emptyDraft: Draft = {
   storedArgs: {},
   reduce: '',
   open: false,
-  checked: false,
+  checked: undefined,
   checking: defaultChecking,
   logsFileUse: false,
   kept: {},

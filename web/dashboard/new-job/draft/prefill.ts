@@ -130,7 +130,8 @@ export async function draftOfJob(
     storedArgs: { ...stored, [args]: hexOf(summary.manifest.args) },
     open: job.open && !failed,
     logsFileUse,
-    checked: redundancy !== undefined,
+    checked:
+      redundancy === undefined && checking.compare === 'exact' ? undefined : redundancy !== 1,
     checking: { ...checking, module: await writtenSourceOf(checking.module) },
   };
   if (summary.release?.state === 'discarded' && (shared.length > 0 || input.kind !== 'range'))

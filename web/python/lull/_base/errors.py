@@ -17,11 +17,15 @@ _REFUSALS = ("FileError", "TraceError", "UnsentValueError")
 UNPICKLE_REMEDY = "On your own cores or in a private network, unpickle=True accepts more types."
 
 
+def in_python(message: str) -> str:
+    return message.replace("redundancy: 1", "redundancy=1")
+
+
 class LullError(Exception):
     """A request was refused or could not be completed. `code` identifies the cause."""
 
     def __init__(self, message: str, code: str = "bad-input") -> None:
-        super().__init__(redact(message) if isinstance(message, str) else message)
+        super().__init__(in_python(redact(message)) if isinstance(message, str) else message)
         self.code = code
         self.results: list[Any] | None = None
         """The results of a job that ended early, with an ItemError for each unfinished item."""

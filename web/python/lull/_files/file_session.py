@@ -74,6 +74,4 @@ class FileSession:
         # With `redundancy`, printed output such as an object's address would make donors disagree.
         if self.rules.is_checked and not self.rules.needs_layout:
             return None
-        # So would the list of files that a call reads, which depends on its interpreter's caches.
-        reports_reads = self.is_strict and not self.rules.is_checked
-        return {**self.workspace.layout, "reports_reads": reports_reads}
+        return {**self.workspace.layout, "reports_reads": self.is_strict}

@@ -136,11 +136,10 @@ class JobCode:
         return [OWN_CODE, *_increment(code, own)] if code.continues(own) else _increment(code, None)
 
     def _takes_increments(self) -> bool:
-        spec = self._own.spec
+        spec, gateway = self._own.spec, self._own.gateway
         # Results that donors must agree on cannot depend on what an interpreter has yet to load.
-        is_unchecked = spec.get("redundancy", 1) == 1
-        has_time = spec["limits"]["itemMs"] >= _CALL_MS_MIN
-        return bool(is_unchecked and has_time)
+        is_checked = spec.get("redundancy", 2 if gateway.reports("hasStrangers") else 1) != 1
+        return not is_checked and spec["limits"]["itemMs"] >= _CALL_MS_MIN
 
     def _has_packages_for(self, key: JobKey) -> bool:
         wheels, own = key.spec.get("packages", {}), self._own

@@ -19,7 +19,14 @@ class FileRules:
         self.watches_reads = bool(options.get("strict", has_outputs))
         """Whether an item of a map fails if a shared file changes while it runs, as outputs do."""
         self.needs_layout = has_outputs or self.mirrors or self.watches_reads
-        self.is_checked = options.get("redundancy", 1) != 1
+        self._redundancy = options.get("redundancy")
+        self.gateway: Any = None
+        """Set once donors may get the calls. Among strangers, checks are the default."""
         self.shared, self.outputs = options.get("shared", ()), options.get("outputs", ())
         if self.needs_layout and "reduce" in options:
             raise LullError("A job with outputs=, strict= or mirror= cannot have a reduce step.")
+
+    @property
+    def is_checked(self) -> bool:
+        is_default = self._redundancy is None and self.gateway is not None
+        return self.gateway.reports("hasStrangers") if is_default else (self._redundancy or 1) != 1

@@ -9,7 +9,7 @@ import threading
 import time
 from typing import Any, Callable
 
-from lull._base.errors import LullError, notify, printable
+from lull._base.errors import LullError, in_python, notify, printable
 from lull._progress.bars import progress_bar
 from lull._transport.gateway import Gateway
 
@@ -96,7 +96,9 @@ class Display:
                 with self._lock:
                     if line and not self._closed.is_set():
                         self._bar.draw(fraction, printable(line))
-            elif _waiting_reason(status) not in ("", reason):
+            # A bar would cut off the remedy at the end of the reason.
+            is_shown = self._bar and "redundancy" not in status["reason"]
+            if not is_shown and _waiting_reason(status) not in ("", reason):
                 # A transfer's message changes all the time.
                 is_recent = time.monotonic() - printed_at < _PRINT_EVERY_SECONDS
                 if is_recent and activity_kind(status) in _TRANSFERS:
@@ -153,9 +155,7 @@ def activity_kind(status: Any) -> str:
 
 
 def _waiting_reason(status: Any) -> str:
-    if status["state"] == "paused":
-        return "the job is paused"
-    return str(status["reason"])
+    return "the job is paused" if status["state"] == "paused" else in_python(status["reason"])
 
 
 def _progress_of(status: Any) -> tuple[float | None, str]:

@@ -17,7 +17,7 @@ _numbers = itertools.count()
 
 
 def show_link(gateway: Gateway, job_id: str, show: Callable[[str], None] = notify) -> None:
-    if gateway.is_embedded():
+    if gateway.reports("embedded"):
         return
     number, jobs = next(_numbers), f"{gateway.origin()}/jobs"
     if number == 0:

@@ -87,6 +87,7 @@ class Session:
         return FileSession(self.options.files)
 
     def check_trust(self) -> None:
+        self.options.files.gateway = self.gateway
         if self.options.unpickles and not self.gateway.is_private():
             raise LullError(
                 "unpickle=True lets donors run code on this machine, so it works only on your own "
@@ -119,12 +120,11 @@ class Session:
         `unpickle=True`, the code also tells donors to pickle their results.
         """
         code = worker_call("pickle_results") if self.trusts_donors else ""
-        is_checked = self.options.files.is_checked
         if self.options.resume:
             if self.files.workspace.outputs:
-                code += worker_call("track_uses", is_checked)
+                code += worker_call("track_uses", self.options.files.is_checked)
             # An import may draw random numbers, so donors whose results are compared would differ.
-            if not is_checked:
+            if not self.options.files.is_checked:
                 code += worker_call("track_draws")
         return code
 

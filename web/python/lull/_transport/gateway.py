@@ -86,18 +86,18 @@ class Gateway:
         self._connect()
         return str(self._info["site"])
 
-    def is_embedded(self) -> bool:
-        """Whether no site was named or running, so that the gateway computes on this machine."""
+    def reports(self, fact: str) -> bool:
+        """Whether the gateway's description of itself has this flag, such as "embedded"."""
         self._connect()
-        return bool(self._info.get("embedded"))
+        return bool(self._info.get(fact))
 
     def is_private(self) -> bool:
         """Whether all donors are either the user's own cores or invited to a private network."""
-        return self.is_embedded() or bool(self._info.get("network"))
+        return self.reports("embedded") or self.reports("network")
 
     def is_temporary(self) -> bool:
         """Whether the site, with all its jobs, ends with this process."""
-        return self.is_embedded() and bool(self._info.get("attached"))
+        return self.reports("embedded") and self.reports("attached")
 
     def request(
         self, method: str, path: str, body: bytes | Iterable[bytes] | None = None, type: str = _JSON
