@@ -1,10 +1,11 @@
 // User actions on the app pages.
 import { expect, type Locator, type Page } from '@playwright/test';
 
-/** Hosts a sample from its tile, and returns its id. */
+/** Hosts a sample from its tile, for anybody to call, and returns its id. */
 export async function hostSample(page: Page, name: string): Promise<string> {
   await page.getByRole('navigation').getByRole('link', { name: 'Apps' }).click();
   await page.getByRole('button', { name }).click();
+  await page.getByLabel('Only people I invite').uncheck();
   return pressHost(page);
 }
 

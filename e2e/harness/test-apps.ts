@@ -4,9 +4,12 @@ import type { AppSettings } from '../../web/client/api/app-types.ts';
 
 const list = `export const onCall = (call, state) => (call === 'all' ? state.calls : (state.calls ??= []).push(call));`;
 
-/** Every call except 'all' is appended to a list, and returns its position. */
+/** Anybody may call it. Every call except 'all' is appended to a list, and returns its position. */
 export const hostListApp = (page: Page): Promise<string> =>
-  page.evaluate(async (code) => (await globalThis.lull.host(code, { name: 'A list' })).id, list);
+  page.evaluate(
+    async (code) => (await globalThis.lull.host(code, { name: 'A list', access: 'anybody' })).id,
+    list,
+  );
 
 export const hostCommandApp = (
   page: Page,

@@ -18,7 +18,7 @@ test('a terminal hosts a compiled program, invites a caller, upgrades it and lis
   const owner = await TestTerminal.open(() => network.inNode(), files);
   const guest = await TestTerminal.open(() => network.inNode(network.tabs[1]));
   const lull = async (...args: string[]) => (await owner.run(args, runAppCommand)).stdout.trim();
-  const app = await lull('host', 'notes', '--program', 'notes.wasm', '--invited');
+  const app = await lull('host', 'notes', '--program', 'notes.wasm');
   expect(await guest.run(['call', app, 'hello'], runAppCommand)).toMatchObject({
     exitCode: 1,
     stderr: expect.stringContaining('Ask the owner for a credential'),
@@ -31,13 +31,15 @@ test('a terminal hosts a compiled program, invites a caller, upgrades it and lis
     stdout: lines,
   });
 
-  await lull('host', 'notes --new', '--program', 'notes.wasm', '--upgrade', app);
+  const open = ['--upgrade', app, '--access', 'anybody'];
+  await lull('host', 'notes --new', '--program', 'notes.wasm', ...open);
   expect(await lull('call', app, 'code')).toContain('notes --new');
   expect(await lull('call', app, 'hello')).toBe('601');
   expect(JSON.parse(await lull('apps'))).toMatchObject({
     name: 'notes',
     runtime: 'wasi',
     version: 2,
+    access: 'anybody',
     callers: ['Guest'],
   });
   await lull('apps', 'end', app);
@@ -49,7 +51,7 @@ import lull
 app = lull.host("first", name="List", args={"é": b"1"})
 app.call(2**70)
 print(app.call("code") == ["first", {"é": b"1"}], app.call("all") == [2**70])
-app.configure(access="invited")
+app.configure(replicas=1)
 print(lull.app(app.id, app.grant("Guest")).call("size"), app.info()["access"], app.info()["callers"])
 app.revoke("Guest")
 print(app.upgrade("second"), app.info()["callers"])

@@ -75,9 +75,6 @@ test(
     await page.getByRole('button', { name: 'Upgrade' }).click();
     await expect(page.getByText('Version 2 is running')).toBeVisible();
 
-    await page.getByText('open to anybody').click();
-    await page.getByLabel('Only people I invite').check();
-    await page.getByRole('button', { name: 'Save' }).click();
     await page.getByText('Allowed callers').click();
     await page.getByLabel('Invitee').fill('Guest');
     await page.getByRole('button', { name: 'Invite' }).click();

@@ -39,7 +39,10 @@ test('apps restart without their owner, with their state and every acknowledged 
   const keepers = await Promise.all([1, 2, 3].map(() => cluster.donor()));
   await waitForMembers(owner.page, 4);
   const list = await hostListApp(owner.page);
-  const id = await owner.page.evaluate(async (code) => (await globalThis.lull.host(code)).id, game);
+  const id = await owner.page.evaluate(
+    async (code) => (await globalThis.lull.host(code, { access: 'anybody' })).id,
+    game,
+  );
   for (const app of [list, id])
     await expect.poll(() => hashesOf(owner.page, app), { timeout: 60_000 }).toHaveLength(3);
 

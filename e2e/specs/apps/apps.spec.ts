@@ -92,7 +92,7 @@ test.describe('on three donors', () => {
     expect(await callApp(page, id, 'first')).toBe('1');
     expect(await callApp(page, id, 'SESSION')).toBe('1');
     await page.evaluate(
-      (app) => globalThis.lull.app(app).configure({ callMs: 5_000, access: 'invited', layers: [] }),
+      (app) => globalThis.lull.app(app).configure({ callMs: 5_000, layers: [] }),
       id,
     );
     expect(await callApp(page, id, 'session')).toBe('1');
@@ -185,7 +185,11 @@ test(
           `void (globalThis.sqlite3 = Uint8Array.from(atob('${program}'), (letter) => letter.charCodeAt(0)))`,
         );
         await runExamples(page, true);
-        return page.evaluate(() => globalThis.lull.apps()[0]!.id);
+        return page.evaluate(async () => {
+          const { id } = globalThis.lull.apps()[0]!;
+          await globalThis.lull.app(id).configure({ access: 'anybody' });
+          return id;
+        });
       },
       write: (text) => `INSERT INTO notes VALUES ('${text}');`,
       read: 'SELECT text FROM notes ORDER BY rowid;',

@@ -32,7 +32,7 @@ test(
       const counter = 'export const onCall = (_, state) => (state.count = (state.count ?? 0) + 1)';
       const hostApp = () =>
         host.evaluate(
-          async (code) => (await globalThis.lull.host(code, { replicas: 1 })).id,
+          async (code) => (await globalThis.lull.host(code, { replicas: 1, access: 'anybody' })).id,
           counter,
         );
       const [before, after] = [await hostApp(), await hostApp()];

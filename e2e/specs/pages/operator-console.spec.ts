@@ -144,6 +144,7 @@ test('the operator denies a reported job, upgrades an app under load, and decide
       await press('Apps');
       await page.getByRole('button', { name: 'Your own code' }).click();
       await page.getByLabel('Name').fill('Poll');
+      await page.getByLabel('Only people I invite').uncheck();
       await look('adding an app');
       await press('Host app');
       await page.getByText('Code and upgrades').click();

@@ -31,8 +31,8 @@ export interface AppMethods<Answer = unknown> {
   /** Owner only. Changes the settings and preserves the state. */
   configure(settings: AppSettings): Promise<void>;
   /**
-   * Owner only. Returns a new credential, which replaces any of the same name. The credential is
-   * not stored anywhere.
+   * Owner only. Returns a new credential, which is not stored anywhere. Rejects with code
+   * 'conflict' if the name is in use.
    */
   grant(name: string): Promise<string>;
   /** Owner only. Lets this identity call without a credential. */

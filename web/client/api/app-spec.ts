@@ -31,7 +31,7 @@ export interface AppSettings {
    * and `set`.
    */
   readonly layers?: readonly LayerSpec[];
-  /** 'invited': only the owner, and those named with `grant` and `allow`. Default: 'anybody'. */
+  /** Default: 'invited', which admits only the owner and those named with `grant` and `allow`. */
   readonly access?: 'anybody' | 'invited';
 }
 
@@ -84,12 +84,9 @@ export const appSettings = {
   layers: jobOptions.layers,
   access: {
     ...oneOf(['anybody', 'invited']),
-    description: 'Who may call the app.',
-    flag: {
-      usage: '--invited',
-      parse: () => 'invited',
-      help: 'Only you and callers with a credential may call the app.',
-    },
+    description:
+      'Who may call the app: "anybody" in the network, or only its owner and those "invited". Default: "invited".',
+    flag: { usage: '--access <who>' },
   },
 } as const satisfies OptionsOf<AppSettings>;
 

@@ -6,7 +6,7 @@ import { RunningNetwork } from './testing/running-network.ts';
 test("another site's page hosts an app, and calls beyond the concurrency limit stay in order", async () => {
   const network = await RunningNetwork.open('apps', 1, listSandbox);
   const [net, stranger] = await Promise.all(network.tabs.map((tab) => network.throughFrame(tab)));
-  const app = await net!.host('first', { name: 'Counter' });
+  const app = await net!.host('first', { name: 'Counter', access: 'anybody' });
   const calls = upTo(2_000);
   expect(await Promise.all(calls.map((n) => app.call(n)))).toEqual(calls);
 

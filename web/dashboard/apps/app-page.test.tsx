@@ -8,7 +8,7 @@ test('the link to an app works for a visitor in the neighbouring group, until th
   const net = await TestNetwork.open('visitor', { groups: 0, size: 2 });
   const owner = await net.join('owner', true, { sandbox: listSandbox(net.clock) });
   await net.join('member', false);
-  const app = await net.settle(owner.lull.host('first', { name: 'A list' }));
+  const app = await net.settle(owner.lull.host('first', { name: 'A list', access: 'anybody' }));
   const page = openPage(net, await net.join('visitor', false), `/apps/${app.id}`);
   await page.part('region', 'Keepers').shows('in another group');
   const calls = page.part('region', 'Calls');
@@ -39,7 +39,7 @@ test('an app is hosted, configured, upgraded, moved and ended from its pages', a
   await page.click('Host app');
   await page.find('heading', 'Votes');
   const app = owner.lull.app(location.pathname.replace('/apps/', ''));
-  expect(app.info).toMatchObject({ replicas: 2, callMs: 4_000, access: 'anybody' });
+  expect(app.info).toMatchObject({ replicas: 2, callMs: 4_000, access: 'invited' });
   expect(await net.settle(app.call('code'))).toEqual(['first', [7]]);
 
   const calls = page.part('region', 'Calls');
@@ -61,8 +61,10 @@ test('an app is hosted, configured, upgraded, moved and ended from its pages', a
     ...settings,
     Name: 'Poll',
     Arguments: '[8]',
-    'Only people I invite may call this app': true,
+    'Only people I invite may call this app': false,
   });
+  await page.toggle('Only people I invite may call this app');
+  await page.click('Save');
   await page.expand('Allowed callers');
   await page.fillAll({ Invitee: 'Ada', 'Public key': net.tabs[1]!.lull.self.identity });
   await page.click('Invite');
@@ -123,8 +125,11 @@ test("an app's page reports when its responses change", async () => {
 
 test("an invitation's link admits a guest until it is revoked, and the guest sees the keeper go", async () => {
   const { net, owner } = await keepers('invitation', 1);
-  const app = await net.settle(owner.lull.host('first', { access: 'invited' }));
+  const app = await net.settle(owner.lull.host('first'));
   const page = openPage(net, owner, `/apps/${app.id}`);
+  await page.click('Share');
+  await page.shows('lets nobody call it');
+  await page.click('Close');
   await page.expand('Allowed callers');
   await page.fillAll({ Invitee: 'Guest' });
   await page.click('Invite');

@@ -148,7 +148,14 @@ function AppDetails({ app, info }: { app: App; info: AppInfo }) {
       )}
       <StatementCard of={app.id} />
       {sharing ? (
-        <PageLinkDialog what="app" id={app.id} name={info.name} onClose={() => setSharing(false)} />
+        <PageLinkDialog what="app" id={app.id} name={info.name} onClose={() => setSharing(false)}>
+          {info.access === 'invited' ? (
+            <p className="hint">
+              This link shows the app, but lets nobody call it. Its owner invites callers under
+              “Allowed callers”, or opens it to anybody under “Settings”.
+            </p>
+          ) : null}
+        </PageLinkDialog>
       ) : null}
     </>
   );

@@ -28,7 +28,7 @@ export function HostForm({
     name: isSample ? start.name : '',
     replicas: 3,
     callMs: 10_000,
-    access: 'anybody',
+    access: 'invited',
     args: isSample ? { page: start.id } : undefined,
   } as const;
   const host = (event: FormEvent<HTMLFormElement>) => {

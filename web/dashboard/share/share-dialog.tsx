@@ -42,11 +42,13 @@ export function PageLinkDialog({
   id,
   name,
   onClose,
+  children,
 }: {
   what: 'job' | 'app';
   id: string;
   name: string;
   onClose: () => void;
+  children?: ReactNode;
 }) {
   const { profile } = useDeps();
   const { network } = profile;
@@ -58,6 +60,7 @@ export function PageLinkDialog({
   const link = network === null || !withInvite ? pageLink : profile.linkOf(network, path, options);
   return (
     <ShareDialog title={`Share “${name}”`} link={link} copy="Copy link" onClose={onClose}>
+      {children}
       {network === null ? null : (
         <>
           <Checkbox

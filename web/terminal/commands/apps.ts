@@ -94,13 +94,14 @@ const host: CommandDefinition<HostCommand> = {
   details:
     'A module must export onCall(call, state). A command runs a compiled program that responds to each line of its input.',
   examples: [
-    'lull host poll.mjs --replicas 5',
+    'lull host poll.mjs --replicas 5 --access anybody',
     "lull host 'sqlite3 notes.db'",
     'lull host poll.mjs --upgrade $APP',
   ],
   flags: {
     App: {
       ...flagHelpOf(appSettings),
+      '--invited': 'The same as --access invited.',
       '--args <json>': appSettings.args.description,
       ...sharedFlag,
       ...programFlag,
@@ -122,6 +123,7 @@ const host: CommandDefinition<HostCommand> = {
         : parseAppReference(upgraded, invocation);
     const settings = {
       ...parseOptionFlags(appSettings, flags),
+      ...(flags.has('invited') && { access: 'invited' as const }),
       ...(args !== undefined && { args: parseJson(args) }),
     };
     return {
@@ -141,7 +143,7 @@ const call: CommandDefinition<CallCommand> = {
   usage: '<app> [line]',
   summary: 'Call an app and print its response',
   details:
-    '<app> is an id or a link. Without [line], each line of standard input is a call. If the app is invite-only, set LULL_CREDENTIAL to your credential.',
+    '<app> is an id or a link. Without [line], each line of standard input is a call. If its owner has invited you, set LULL_CREDENTIAL to your credential.',
   examples: ["lull call $APP 'select count(*) from notes'", 'lull call $APP --json < calls.ndjson'],
   flags: {
     Calls: {

@@ -27,7 +27,7 @@ async function slowOwner() {
 
 test('an app answers before half of its file is sent, and the file is sent once', async () => {
   const { lull, other, done, leave, copiesSent } = await slowOwner();
-  const app = await done(lull.host('first', { shared: { atlas } }));
+  const app = await done(lull.host('first', { shared: { atlas }, access: 'anybody' }));
   expect(await done(app.call({ read: 9 * mebibyte }))).toBe(9);
   expect(copiesSent()).toBeLessThan(0.5);
   await done(app.uploaded());
@@ -38,7 +38,7 @@ test('an app answers before half of its file is sent, and the file is sent once'
 
 test('an upgrade takes effect only when its file no longer depends on the owner', async () => {
   const { lull, other, done, leave, copiesSent } = await slowOwner();
-  const app = await done(lull.host('first'));
+  const app = await done(lull.host('first', { access: 'anybody' }));
   await done(app.upgrade('second', { shared: { atlas } }));
   expect(copiesSent()).toBeLessThan(1.2);
   await leave();

@@ -38,9 +38,11 @@ test('a version that does not start is refused, and the old one keeps running', 
   expect(donors.map(({ sandbox }) => sandbox.alive())).toEqual([1, 1]);
 });
 
-test('only invited callers may call, until their access is revoked', async () => {
-  const { app, done, start } = await hostTestApp(1, { access: 'invited' });
+test('by default, only invited callers may call, until their access is revoked', async () => {
+  const { owner, done, start } = await hostTestApp(1);
+  const app = await done(owner.lull.host('first'));
   const credential = await done(app.grant('guest'));
+  await expect(done(app.grant('guest'))).rejects.toThrow('"guest" is already invited');
   const guest = await start('guest');
   const [plain, invited] = [guest.lull.app(app.id), guest.lull.app(app.id, { credential })];
   const [refused, answered] = await done(Promise.allSettled([plain.call('a'), invited.call('b')]));

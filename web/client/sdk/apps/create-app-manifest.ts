@@ -40,7 +40,7 @@ import type { ObjectRef } from '../../api/types.ts';
 import type { Preflight } from '../functions/preflight.ts';
 import { accessNames, noticeUnknown } from '../option-names.ts';
 
-const defaults = { replicas: 3, callMs: 10_000 };
+const defaults = { replicas: 3, callMs: 10_000, access: 'invited' } as const;
 
 export async function createAppManifest(
   host: KernelHost,

@@ -128,7 +128,7 @@ test('an approved app can be upgraded only to approved code', async () => {
 
 test('an app below its minimum version takes no calls, not even from a tab that ignores the policy, until it is upgraded with its state', async () => {
   const { network, user, setPolicy, done } = await site('apps');
-  const app = await done(user.lull.host('first'));
+  const app = await done(user.lull.host('first', { access: 'anybody' }));
   const unaware = (await network.join('unaware', false)).lull.app(app.id);
   await done(unaware.call('a'));
   await setPolicy({ minimumVersions: [{ app: app.id, version: 2 }] });

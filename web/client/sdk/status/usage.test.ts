@@ -288,7 +288,7 @@ test('an app has a line for each caller, and its owner keeps the statement when 
   ];
   await group.donate(keeper);
   await group.joined([owner, keeper], 1);
-  const app = await clock.finish(lullOf(group, owner).host('first'));
+  const app = await clock.finish(lullOf(group, owner).host('first', { access: 'anybody' }));
   for (const each of [app, app, lullOf(group, keeper).app(app.id)])
     await clock.finish(each.call(1));
   const usage = (peer: TestPeer) =>

@@ -35,7 +35,7 @@ export async function hostTestApp(
   for (const n of upTo(donorCount)) donors.push(await start(`donor ${n}`));
   await group.joined([owner, ...donors], donorCount);
   const done = <T>(work: Promise<T>) => clock.finish(work);
-  const app = await done(owner.lull.host(code, options));
+  const app = await done(owner.lull.host(code, { access: 'anybody', ...options }));
   const primary = () => donors.find(({ peer }) => peer === app.info!.members[0])!;
 
   /**

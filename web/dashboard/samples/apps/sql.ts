@@ -56,7 +56,7 @@ export const restore = (saved: Uint8Array): State => ({ saved });
 export const sql: AppSample = {
   id: 'sql',
   name: 'SQL database',
-  about: 'One SQLite database that everyone here can query and change',
+  about: 'One SQLite database that you and your guests can query and change',
   code,
   library: '/samples/sqlite3.js',
   shared: { 'sqlite3.wasm': '/samples/sqlite3.wasm' },

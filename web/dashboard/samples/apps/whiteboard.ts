@@ -19,6 +19,6 @@ export function onCall({ stroke, wipe, seen = 0 }: Call, board: Board) {
 export const whiteboard: AppSample = {
   id: 'whiteboard',
   name: 'Whiteboard',
-  about: 'Everyone draws on the same board. The app is one function of nine lines',
+  about: 'You and your guests draw on the same board. The app is one function of nine lines',
   code,
 };

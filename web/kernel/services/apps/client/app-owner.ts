@@ -329,6 +329,11 @@ function applyChange(
   const { callers: before = [], version = 1 } = manifest;
   if (revoke !== undefined && !before.some(({ name }) => name === revoke))
     throw new FaultError('not-found', `The app has no caller named "${revoke}".`);
+  if (before.some(({ name, key }) => name === allow?.name && key !== allow.key))
+    throw new FaultError(
+      'conflict',
+      `"${allow?.name}" is already invited. Choose another name, or revoke that invitation first.`,
+    );
   const callers = [
     ...before.filter(({ name }) => name !== revoke && name !== allow?.name),
     ...(allow ? [allow] : []),
