@@ -65,7 +65,7 @@ async function run(): Promise<void> {
   const relay = relayOnly();
   const profile = profileSettings(random, opening);
   const participation = participationIn(profile.joined.network);
-  const name = nameSettings();
+  const name = nameSettings(profile.joined.network, profile.networks());
   const team = teamSettings(random, profile.joined.network);
   const clock = browserClock();
   const wasm = webKitWasm(clock, profile.joined.network, isMobile());

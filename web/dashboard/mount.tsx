@@ -93,7 +93,8 @@ function Dashboard() {
     );
   if (startupError !== undefined && siteRefusal === undefined)
     return <ErrorPage what="Lull could not start" toDo={startupError} />;
-  if (invite?.kind === 'invite') return <InvitationPage invitation={invite} />;
+  if (invite?.kind === 'invite')
+    return <InvitationPage key={invite.network.network} invitation={invite} />;
   return (
     <Shell route={route}>
       <InviteNotice />

@@ -1,6 +1,7 @@
 // Wires the user's display name to the Settings page, and to the kernel, which announces it.
 import { createNameStore, onNameChange } from '../adapters/profile/name-store.ts';
 import type { NameSource } from '../dashboard/shell/deps.ts';
+import type { SavedNetwork } from '../kernel/lib/identity/invite-link.ts';
 import { unwrap } from '../kernel/lib/outcome.ts';
 import { namesClient } from '../kernel/clients/names.ts';
 import type { Bus } from '../kernel/service.ts';
@@ -10,18 +11,21 @@ export interface NameSettings extends NameSource {
   serve(bus: Bus): void;
 }
 
-export function nameSettings(): NameSettings {
+/** `saved` are the profile's private networks. */
+export function nameSettings(current: string, saved: readonly SavedNetwork[]): NameSettings {
   const store = createNameStore();
+  // A name without a network may have been given in any of the private ones.
+  store.migrate(saved.every(({ network }) => network === current) ? current : undefined);
   let bus: Bus | undefined;
   const announce = () => {
-    const own = store.own();
+    const own = store.own(current);
     if (own !== null && bus) void namesClient.setOwnName(bus, own);
   };
-  onNameChange(announce);
+  onNameChange(current, announce);
   return {
-    own: () => store.own()?.name ?? '',
-    choose(text) {
-      unwrap(store.choose(text, Date.now()));
+    own: (network = current) => store.own(network)?.name ?? '',
+    choose(text, network = current) {
+      unwrap(store.choose(network, text, Date.now()));
       announce();
     },
     serve(next) {

@@ -2,6 +2,7 @@
 import { machineSize } from '../adapters/machine/machine-size.ts';
 import { ChoicesBackup } from '../adapters/profile/choices-backup.ts';
 import { hasStorage, removeStorage } from '../adapters/storage/idb-storage.ts';
+import { forgetName } from '../adapters/profile/name-store.ts';
 import { createNetworkStore } from '../adapters/profile/network-store.ts';
 import { forgetParticipation } from '../adapters/profile/participation.ts';
 import { createProfileReloader } from '../adapters/profile/reload-tabs.ts';
@@ -155,6 +156,7 @@ export function profileSettings(
       unwrap(store.forget(of.network));
       forgetRosterMemory(of.network);
       forgetParticipation(of.network);
+      forgetName(of.network);
       new ChoicesBackup(storeNameOf(of)).remove();
       unwrap(await removeStorage(storeNameOf(of)));
     },

@@ -1,11 +1,14 @@
-// Stores the user's display name in localStorage, for all tabs and networks of the profile.
+// Stores the user's display names in localStorage, for all tabs of the profile. Each network has its
+// own, because a name that was given to friends is not meant for strangers.
 import * as v from 'valibot';
 import { failure, success, type Outcome } from '../../kernel/lib/outcome.ts';
 import { sanitizeDisplayName } from '../../kernel/lib/identity/sanitize-display-name.ts';
 import type { TextStorage } from './network-store.ts';
 import { localStorageIfAllowed } from '../storage/site-data.ts';
 
-const storageKey = 'lull-name';
+/** Releases up to 0.6.0 stored one name for all networks. */
+const sharedKey = 'lull-name';
+const keyOf = (network: string): string => `${sharedKey}~${network}`;
 const nameSchema = v.object({
   v: v.literal(1),
   name: v.pipe(v.string(), v.maxLength(200)),
@@ -20,45 +23,67 @@ export interface DisplayName {
 }
 
 export interface NameStore {
-  /** null if none was ever chosen. */
-  own(): DisplayName | null;
+  /** null if none was ever chosen in that network. */
+  own(network: string): DisplayName | null;
   /** Fault: 'storage'. */
-  choose(text: string, now: number): Outcome<DisplayName>;
+  choose(network: string, text: string, now: number): Outcome<DisplayName>;
+  /**
+   * Gives the name that earlier releases showed in all networks to `heir` alone, or to none. The
+   * other networks get an empty, later name, which makes their members forget it.
+   */
+  migrate(heir: string | undefined): void;
 }
 
 export function createNameStore(
   storage: TextStorage | undefined = localStorageIfAllowed(),
 ): NameStore {
-  const own = () => {
+  const read = (key: string) => {
     try {
-      const parsed = v.safeParse(nameSchema, JSON.parse(storage?.getItem(storageKey) ?? 'null'));
+      const parsed = v.safeParse(nameSchema, JSON.parse(storage?.getItem(key) ?? 'null'));
       return parsed.success ? { name: parsed.output.name, at: parsed.output.at } : null;
     } catch {
       return null;
     }
   };
+  const write = (key: string, chosen: DisplayName): Outcome<DisplayName> => {
+    try {
+      if (storage === undefined) throw new Error('browser storage is unavailable');
+      storage.setItem(key, JSON.stringify({ v: 1, ...chosen }));
+      return success(chosen);
+    } catch {
+      return failure(
+        'storage',
+        'The name could not be saved: browser storage is full or disabled.',
+      );
+    }
+  };
+  const own = (network: string) => {
+    const shared = read(sharedKey);
+    return read(keyOf(network)) ?? (shared && { name: '', at: shared.at + 1 });
+  };
   return {
     own,
-    choose(text, now) {
-      // If the clock was set back, the new name must still be the later one.
-      const chosen = { name: sanitizeDisplayName(text), at: Math.max(now, (own()?.at ?? 0) + 1) };
-      try {
-        if (storage === undefined) throw new Error('browser storage is unavailable');
-        storage.setItem(storageKey, JSON.stringify({ v: 1, ...chosen }));
-        return success(chosen);
-      } catch {
-        return failure(
-          'storage',
-          'The name could not be saved: browser storage is full or disabled.',
-        );
-      }
+    // If the clock was set back, the new name must still be the later one.
+    choose: (network, text, now) =>
+      write(keyOf(network), {
+        name: sanitizeDisplayName(text),
+        at: Math.max(now, (own(network)?.at ?? 0) + 1),
+      }),
+    migrate(heir) {
+      const shared = read(sharedKey);
+      if (shared === null || shared.name === '') return;
+      if (heir !== undefined) write(keyOf(heir), shared);
+      write(sharedKey, { ...shared, name: '' });
     },
   };
 }
 
-/** Calls `listener` when another tab of the profile has chosen a name. */
-export function onNameChange(listener: () => void): void {
+export const forgetName = (network: string): void =>
+  localStorageIfAllowed()?.removeItem(keyOf(network));
+
+/** Calls `listener` when another tab of the profile has chosen a name in `network`. */
+export function onNameChange(network: string, listener: () => void): void {
   addEventListener('storage', (event) => {
-    if (event.key === storageKey || event.key === null) listener();
+    if (event.key === keyOf(network) || event.key === null) listener();
   });
 }

@@ -40,13 +40,14 @@ test('a newcomer reads who asks, what for and at what cost, and gets no warning'
   expect(page.text).not.toMatch(/This browser leaves|replaced/);
 });
 
-test('a name is optional, and is saved with the answer', async () => {
+test('a name is optional, and is saved with the answer, for that network alone', async () => {
   const { page, moveTo } = await openInvitation();
   await page.fill(/^Your name/, ' Amira ');
-  expect(createNameStore().own()).toBeNull();
+  expect(createNameStore().own('lab')).toBeNull();
   await page.click('Accept and donate');
   await page.eventually(() => expect(moveTo).toHaveBeenCalledOnce());
-  expect(createNameStore().own()?.name).toBe('Amira');
+  expect(createNameStore().own('lab')?.name).toBe('Amira');
+  expect(createNameStore().own('public')).toBeNull();
 });
 
 test('a replaced link is named before the visitor accepts it', async () => {

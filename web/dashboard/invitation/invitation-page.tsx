@@ -19,11 +19,12 @@ import { termsOf } from './terms.ts';
 
 export function InvitationPage({ invitation }: { invitation: Invitation }) {
   const { profile, name } = useDeps();
-  const [nameText, setNameText] = useState(() => name.own());
+  const [nameText, setNameText] = useState(() => name.own(invitation.network.network));
   const { run, busy, error } = useCommand();
   const { network, known, inUse, isNewcomer } = invitation;
   const accept = async (answer: InviteAnswer | undefined) => {
-    if (sanitizeDisplayName(nameText) !== name.own()) name.choose(nameText);
+    if (sanitizeDisplayName(nameText) !== name.own(network.network))
+      name.choose(nameText, network.network);
     await profile.moveTo(network, answer);
   };
   const terms = useBrowserTerms(network.network, termsOf(invitation));

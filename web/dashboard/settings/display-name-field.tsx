@@ -23,7 +23,7 @@ export function DisplayNameField({ identity }: { identity: string }) {
       This name looks blank or like someone else’s generated name. Choose another.
     </span>
   ) : (
-    `Everybody in your network sees it. Anybody can pick any name, so they can also see that you are ${nameOf(identity)}.`
+    `Everybody in this network sees it, and nobody in another. Anybody can pick any name, so they can also see that you are ${nameOf(identity)}.`
   );
   return (
     <LineForm

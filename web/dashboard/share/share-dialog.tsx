@@ -20,7 +20,7 @@ import { usePageLink } from './use-page-link.ts';
 /** An invite into `network`. */
 export function InviteDialog({ network, onClose }: { network: SavedNetwork; onClose: () => void }) {
   const { profile } = useDeps();
-  const [options, setOptions] = useInviteOptions(network.cause?.purpose);
+  const [options, setOptions] = useInviteOptions(network);
   return (
     <ShareDialog
       title={`Invite to ${networkDisplayName(network)}`}
@@ -54,7 +54,7 @@ export function PageLinkDialog({
   const { network } = profile;
   const [withInvite, setWithInvite] = useState(true);
   const jobPurpose = useJobSummary(id)?.manifest.purpose?.text;
-  const [options, setOptions] = useInviteOptions(jobPurpose ?? network?.cause?.purpose);
+  const [options, setOptions] = useInviteOptions(network, jobPurpose);
   const path = `/${what}s/${id}`;
   const pageLink = usePageLink(path);
   const link = network === null || !withInvite ? pageLink : profile.linkOf(network, path, options);
@@ -76,10 +76,10 @@ export function PageLinkDialog({
   );
 }
 
-function useInviteOptions(purpose = '') {
+function useInviteOptions(network: SavedNetwork | null, purpose = network?.cause?.purpose ?? '') {
   const { name } = useDeps();
   return useState<InviteOptions>(() => ({
-    from: name.own(),
+    from: name.own(network?.network),
     purpose: plainLine(purpose, purposeCharsMax),
     inUse: false,
   }));

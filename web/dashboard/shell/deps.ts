@@ -19,9 +19,10 @@ import type { WasmSource } from '../sources/wasm-source.ts';
 
 /** The user's display name; '' if they use the generated two-word name. */
 export interface NameSource {
-  own(): string;
+  /** Each network has its own name. The default is the current network. */
+  own(network?: string): string;
   /** Throws a message for the user. */
-  choose(text: string): void;
+  choose(text: string, network?: string): void;
 }
 
 /** The state of the browser's persistent storage permission. */

@@ -65,7 +65,7 @@ export function openPage(
   const { bus } = tab.kernel;
   const { store: snapshots, disconnect } = connectSnapshots(bus);
   openSnapshots = snapshots;
-  const [name, team] = [nameSettings(), teamSettings(seededRandom(tab.name), 'public')];
+  const [name, team] = [nameSettings('public', []), teamSettings(seededRandom(tab.name), 'public')];
   name.serve(bus);
   team.serve(bus);
   const container = document.body.appendChild(document.createElement('div'));
