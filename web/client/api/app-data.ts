@@ -91,7 +91,8 @@ export interface AppInfo {
   readonly layers?: readonly Layer[];
   /** In ms since 1970. */
   readonly createdAt: number;
-  readonly expiresAt: number;
+  /** When it is deleted; null if its owner has set no date. */
+  readonly expiresAt: number | null;
   readonly access: 'anybody' | 'invited';
   /** The names given to `grant` and `allow`. */
   readonly callers: readonly string[];

@@ -47,7 +47,7 @@ export interface UpgradeOptions extends Pick<AppSettings, 'args' | 'layers'> {
 
 export interface HostOptions
   extends AppSettings, UpgradeOptions, Pick<JobSpec, 'timeZone' | 'locale'> {
-  /** Default: in 14 days. */
+  /** When it is deleted. Default: never, but after 14 days it is the first to go from a full store. */
   readonly expiresAt?: Date;
 }
 
@@ -107,7 +107,8 @@ export const hostOptions = {
   locale: jobOptions.locale,
   expiresAt: {
     ...date,
-    description: 'When the app and its state are deleted. Default: in 14 days.',
+    description:
+      'When the app and its state are deleted. Default: never, but after 14 days it is the first to go from a full store.',
   },
 } as const satisfies OptionsOf<Omit<HostOptions, 'onStatus'>>;
 

@@ -111,8 +111,8 @@ function AppDetails({ app, info }: { app: App; info: AppInfo }) {
           </div>
           <p className="mute">
             Hosted by <AppOwnerName info={info} />
-            {info.access === 'invited' ? ' for invited people' : ''}, expires{' '}
-            {formatExpiresIn(info.expiresAt - now)}
+            {info.access === 'invited' ? ' for invited people' : ''}
+            {info.expiresAt === null ? '' : `, expires ${formatExpiresIn(info.expiresAt - now)}`}
           </p>
         </div>
         <div className="actions">

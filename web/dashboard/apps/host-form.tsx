@@ -67,7 +67,7 @@ export function HostForm({
           <p className="hint" role="status">
             {busy
               ? status
-              : 'Donors who run the app can read its code and data. It expires after 14 days, unless you end it sooner.'}
+              : 'Donors who run the app can read its code and data. It stays until you end it. After 14 days, a donor who runs out of room may drop it.'}
           </p>
         </div>
       </form>

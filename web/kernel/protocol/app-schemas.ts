@@ -7,6 +7,7 @@ import { runtimes } from '../lib/jobs/runtimes.ts';
 import { buffersPerMessageMax, memoryMiBMax, sharedObjectsMax } from '../limits.ts';
 import { localSettingsEntries, sharedFileSchema } from './jobs/job-manifest.ts';
 import { layerSchema, layersMax } from './jobs/layers.ts';
+import { softExpirySchema } from './objects/retention-record.ts';
 import {
   amount,
   bytes,
@@ -49,6 +50,7 @@ export const appManifestSchema = v.strictObject({
   name: v.pipe(text(200), v.minLength(1)),
   createdAt: amount,
   expires: amount,
+  softExpiry: softExpirySchema,
   runtime: v.picklist(runtimes),
   code: objectIdSchema,
   codeHash: hashSchema,
@@ -72,6 +74,11 @@ export const appManifestSchema = v.strictObject({
   version: v.optional(positive),
 });
 export type AppManifest = v.InferOutput<typeof appManifestSchema>;
+
+/** When an app is deleted, or if its expiry is soft, from when it may have to make room. */
+export type AppExpiry = Pick<AppManifest, 'expires' | 'softExpiry'>;
+export const hasAppExpired = ({ expires, softExpiry }: AppExpiry, time: number): boolean =>
+  !softExpiry && expires < time;
 
 /** A later manifest, signed by the owner. The app keeps the id of its first. */
 export const revisionSchema = v.strictObject({

@@ -290,7 +290,7 @@ const app: PropertiesOf<AppInfo> = {
   code: id("The object that holds the app's code."),
   codeHash: text(),
   createdAt: time,
-  expiresAt: time,
+  expiresAt: { ...time, type: ['number', 'null'] },
   callers: list(text(), 'The names of the invited callers.'),
   here: flag('Always false: a gateway is never a keeper.'),
   problem: text('Why the app does not respond; empty if it is healthy.'),

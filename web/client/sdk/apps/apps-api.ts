@@ -324,7 +324,7 @@ const infoOf = ({ id, manifest, history, standing, here, problem, warning }: App
   memoryMiB: manifest.memoryMiB,
   ...(manifest.layers && { layers: manifest.layers }),
   createdAt: manifest.createdAt,
-  expiresAt: manifest.expires,
+  expiresAt: manifest.softExpiry ? null : manifest.expires,
   access: manifest.access ?? 'anybody',
   callers: (manifest.callers ?? []).map(({ name }) => name),
   here,

@@ -6,7 +6,11 @@ import { localSettings } from '../../../data/values/local-settings.ts';
 import { parseCommandLine } from '../../../data/values/wasi/command-line-parser.ts';
 import { encodeValue } from '../../../kernel/lib/encoding/value-codec.ts';
 import { modulePathsOf } from '../../../kernel/lib/jobs/syscall-layer-types.ts';
-import { appArgsBytesMax, type AppManifest } from '../../../kernel/protocol/app-schemas.ts';
+import {
+  appArgsBytesMax,
+  type AppExpiry,
+  type AppManifest,
+} from '../../../kernel/protocol/app-schemas.ts';
 import { linkedAppCode } from './serialize-app-code.ts';
 import type {
   AppSettings,
@@ -24,6 +28,7 @@ import {
   objectIdOf,
   fetchObjectManifest,
   putObject,
+  type PutSource,
 } from '../storage/put-get-objects.ts';
 import { checkPrograms } from '../runtimes/program-check.ts';
 import { looseObjects } from '../inputs/pack-shared-files.ts';
@@ -60,13 +65,16 @@ export async function createAppManifest(
       (typeof code === 'function' ? code.name : Object.keys(options.programs ?? {})[0]) || 'app'
     ).slice(0, 200);
   const createdAt = host.clock.wall();
-  const expires = checkedExpiry(options, createdAt);
+  const expiry: AppExpiry = {
+    expires: checkedExpiry(options, createdAt),
+    ...(options.expiresAt === undefined && { softExpiry: true }),
+  };
   await host.started;
   const resolved = await withResolvedLayers(host.bus(), options);
   const image = await storeAppVersion(
     host,
     preflight,
-    { name, runtime, expires },
+    { name, runtime, ...expiry },
     code,
     resolved,
     uploads,
@@ -78,7 +86,7 @@ export async function createAppManifest(
     owner,
     nonce: hexOf(host.random.bytes(16)),
     createdAt,
-    expires,
+    ...expiry,
     runtime,
     timeZone,
     locale,
@@ -158,7 +166,7 @@ function encodedArgs(args: unknown): Uint8Array {
 export async function storeAppVersion(
   host: KernelHost,
   preflight: Preflight,
-  app: Pick<AppManifest, 'name' | 'runtime' | 'expires' | 'shared' | 'layers'>,
+  app: AppExpiry & Pick<AppManifest, 'name' | 'runtime' | 'shared' | 'layers'>,
   code: AppSource,
   { programs, shared, onStatus = () => undefined }: UpgradeOptions,
   uploads: StagedUploads,
@@ -202,10 +210,12 @@ export async function storeAppVersion(
   const expiresAt = new Date(app.expires);
   const [extension, type] = isCompiled ? ['txt', 'text/plain'] : ['mjs', 'text/javascript'];
   const name = `${app.name.slice(0, 190)}.${extension}`;
-  const storage = { bus, expires: app.expires, signal, put: uploads.put };
+  const put: PutSource = (from, settings) =>
+    uploads.put(from, { ...settings, softExpiry: app.softExpiry });
+  const storage = { bus, expires: app.expires, signal, put };
   const { object } = await (isObjectRef(source)
     ? adoptObject(storage, source)
-    : putObject(bus, source, host.clock.wall(), { name, type, expiresAt }, uploads.put));
+    : putObject(bus, source, host.clock.wall(), { name, type, expiresAt }, put));
   const { segments } = await fetchObjectManifest(bus, object);
   const storedPrograms = await storeSharedFiles(
     storage,

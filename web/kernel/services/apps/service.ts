@@ -78,6 +78,10 @@ export const appsService: ServiceFactory<typeof appsContract> = (context) => {
     if (history.number !== before?.signed.history.number) {
       // The owner may be in another group, and reach only the members.
       if (runningKeepers.has(app.id)) registry.gossip(app);
+      // No date would delete the last state of an app that has ended.
+      const last = hasAppEnded(app) && (before?.standing?.state ?? before?.signed.history.state);
+      if (last && runningKeepers.has(app.id)) void objects.dropWhole(app.id, last);
+      else if (last) objects.drop(app.id, last);
       if (before !== undefined) keepers.tick();
       if (history.members.includes(self.peer)) keepers.join(app, false);
     } else {

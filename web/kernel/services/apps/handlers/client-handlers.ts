@@ -79,7 +79,7 @@ export function createAppClientHandlers(
           (unavailability(app) ?? 'store') === 'store' &&
           denialReason(app) === undefined &&
           app.manifest.network === self.network;
-        return { keeps: isWelcome && (await keepers.reserve(app.id)) };
+        return { keeps: isWelcome && (await keepers.reserve(app)) };
       },
       update: (received, call) => registry.onGossip(received, call).then(() => ({})),
       get: ({ app }) => toWireApp(registry.get(app) ?? registry.requireLive(app)),

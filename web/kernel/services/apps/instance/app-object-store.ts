@@ -16,6 +16,7 @@ import {
   appResponseBytesMax,
   callsPerBatchMax,
   revisionSchema,
+  type AppExpiry,
   type AppId,
   type AppManifest,
 } from '../../../protocol/app-schemas.ts';
@@ -151,7 +152,7 @@ export class AppObjects {
   async writeSnapshot(
     app: AppId,
     saved: SavedApp & { readonly reference?: StateReference },
-    expires: number,
+    { expires, softExpiry }: AppExpiry,
     copiesMin: number,
   ): Promise<ObjectId> {
     const { state } = saved;
@@ -178,6 +179,7 @@ export class AppObjects {
       name: '',
       type: snapshotMediaType(app),
       expires,
+      softExpiry,
       segments: buffers.map((_, i) => i),
     };
     const { id, copies } = unwrap(
@@ -197,6 +199,12 @@ export class AppObjects {
       ids: [state],
       type: snapshotMediaType(app),
     });
+  }
+
+  /** Also drops the state that the snapshot refers to. */
+  async dropWhole(app: AppId, snapshot: ObjectId): Promise<void> {
+    const reference = await this.referenceIn(snapshot).catch(() => undefined);
+    for (const id of [snapshot, reference?.object]) if (id !== undefined) this.drop(app, id);
   }
 
   /**

@@ -1,9 +1,10 @@
 // Manages the Raft logs in this store, and a `Keeper` for each log that may run. A log outlives its
-// keeper: it is discarded only when the app has ended or its members have replaced it. A log fenced
-// off by a restart is retained, so that the owner can go back to it.
+// keeper: it is discarded only when the app has ended, its members have replaced it, or it is overdue
+// and another app needs the room. A log fenced off by a restart is retained, so that the owner can go
+// back to it.
 import { evictOldest } from '../../../lib/collections/evict-oldest.ts';
 import type { ObjectId } from '../../../lib/ids.ts';
-import { successorOf, type AppId } from '../../../protocol/app-schemas.ts';
+import { hasAppExpired, successorOf, type AppId } from '../../../protocol/app-schemas.ts';
 import {
   appsContract,
   appsMax,
@@ -64,9 +65,13 @@ export class KeeperManager {
   }
 
   /** Agrees to keep the app. Returns false if there is no capacity for another log. */
-  async reserve(id: AppId): Promise<boolean> {
-    const { quota, usedBytes } = this.#store;
-    if (!this.#hasCapacityFor(id) || !(await quota.reserveNewLog(usedBytes))) return false;
+  async reserve({ id, manifest }: RegisteredApp): Promise<boolean> {
+    const store = this.#store;
+    // Overdue apps would otherwise displace each other for ever.
+    const mayEvict = manifest.expires >= this.deps.context.expiryClock.time();
+    if (mayEvict && this.#isOpen && !this.#hasPlaceFor(id)) await this.#evictOverdue();
+    if (!this.#hasCapacityFor(id) || !(await store.quota.reserveNewLog(store.usedBytes)))
+      return false;
     this.#reserved.add(id);
     evictOldest(this.#reserved, appsMax);
     return true;
@@ -91,6 +96,7 @@ export class KeeperManager {
       member: this.deps.context.self.peer,
       history,
       expires: manifest.expires,
+      softExpiry: manifest.softExpiry,
     };
     this.#start(app, {
       ...label,
@@ -154,7 +160,7 @@ export class KeeperManager {
       const app = registry.get(header.app);
       const isOver =
         app !== undefined && (hasAppEnded(app) || this.rules.denialReason(app) !== undefined);
-      if (isOver || header.expires < this.deps.context.expiryClock.time())
+      if (isOver || hasAppExpired(header, this.deps.context.expiryClock.time()))
         void this.#store.discard(header);
       else if (app !== undefined && mayResume(header, app)) void this.#resume(header);
     }
@@ -192,17 +198,27 @@ export class KeeperManager {
       context.tell(appsContract, 'forks', 'update', { app: app.id, lastCall }, primary);
   }
 
-  #hasCapacityFor(id: AppId): boolean {
-    const current = [...this.#store.headers.values()]
-      .filter((log) => !this.#isFenced(log))
-      .map(({ app }) => app);
+  /** Gives up the app that has been overdue for longest, if there is one. */
+  async #evictOverdue(): Promise<void> {
+    const [oldest] = this.#currentLogs().toSorted((a, b) => a.expires - b.expires);
+    if (oldest === undefined || oldest.expires >= this.deps.context.expiryClock.time()) return;
+    if (this.running.has(oldest.app)) this.#stop(oldest.app);
+    await Promise.all(this.#store.logsOf(oldest.app).map((log) => this.#store.discard(log)));
+  }
+
+  #currentLogs(): LogHeader[] {
+    return [...this.#store.headers.values()].filter((log) => !this.#isFenced(log));
+  }
+
+  #hasPlaceFor(id: AppId): boolean {
+    const current = this.#currentLogs().map(({ app }) => app);
     const max =
       this.deps.platform.profileRole === 'store' ? replicasMax.storeNode : replicasMax.tab;
-    return (
-      this.#isOpen &&
-      new Set([...this.running.keys(), ...current, id]).size <= max &&
-      this.#store.logsOf(id).length < logsPerAppMax
-    );
+    return new Set([...this.running.keys(), ...current, id]).size <= max;
+  }
+
+  #hasCapacityFor(id: AppId): boolean {
+    return this.#isOpen && this.#hasPlaceFor(id) && this.#store.logsOf(id).length < logsPerAppMax;
   }
 
   #isFenced(label: LogLabel): boolean {

@@ -14,6 +14,7 @@ import {
   type AppId,
   type AppLogCommand,
 } from '../../../protocol/app-schemas.ts';
+import { softExpirySchema } from '../../../protocol/objects/retention-record.ts';
 import { amount, hashSchema, natural, peerIdSchema } from '../../../protocol/schemas.ts';
 import type { LogQuota } from './log-quota.ts';
 import type { PersistentState } from './raft-types.ts';
@@ -26,6 +27,7 @@ const headerSchema = v.strictObject({
   member: peerIdSchema,
   history: natural,
   expires: amount,
+  softExpiry: softExpirySchema,
   term: natural,
   votedFor: v.optional(peerIdSchema),
   joining: v.boolean(),
@@ -36,13 +38,24 @@ const headerSchema = v.strictObject({
 });
 export type LogHeader = v.InferOutput<typeof headerSchema>;
 /** Identifies a log and its member. */
-export type LogLabel = Pick<LogHeader, 'app' | 'origin' | 'member' | 'history' | 'expires'>;
-export const logLabelOf = ({ app, origin, member, history, expires }: LogLabel): LogLabel => ({
+export type LogLabel = Pick<
+  LogHeader,
+  'app' | 'origin' | 'member' | 'history' | 'expires' | 'softExpiry'
+>;
+export const logLabelOf = ({
   app,
   origin,
   member,
   history,
   expires,
+  softExpiry,
+}: LogLabel): LogLabel => ({
+  app,
+  origin,
+  member,
+  history,
+  expires,
+  ...(softExpiry && { softExpiry }),
 });
 export type AppLog = PersistentState<AppLogCommand, ObjectId | null>;
 

@@ -4,7 +4,7 @@ import { evictOldest } from '../../../lib/collections/evict-oldest.ts';
 import type { PeerId } from '../../../lib/ids.ts';
 import { FaultError } from '../../../lib/outcome.ts';
 import { encodeWire } from '../../../lib/encoding/wire-codec.ts';
-import type { AppId } from '../../../protocol/app-schemas.ts';
+import { hasAppExpired, type AppId } from '../../../protocol/app-schemas.ts';
 import { appsClient } from '../../../clients/apps.ts';
 import {
   type appsContract,
@@ -317,8 +317,8 @@ export class AppRegistry {
 
   /** Returns whether any app had expired. */
   evictExpired(): boolean {
-    const expired = this.all.filter(
-      ({ manifest }) => manifest.expires < this.context.expiryClock.time(),
+    const expired = this.all.filter(({ manifest }) =>
+      hasAppExpired(manifest, this.context.expiryClock.time()),
     );
     for (const app of expired) this.#evict(app);
     return expired.length > 0;

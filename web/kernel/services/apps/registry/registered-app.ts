@@ -73,7 +73,15 @@ export async function verifyApp(
   return revision === undefined ? app : applyRevision(platform, app, revision);
 }
 
-const immutableFields = ['owner', 'network', 'nonce', 'runtime', 'createdAt', 'expires'] as const;
+const immutableFields = [
+  'owner',
+  'network',
+  'nonce',
+  'runtime',
+  'createdAt',
+  'expires',
+  'softExpiry',
+] as const;
 
 /**
  * Returns the app with this revision.

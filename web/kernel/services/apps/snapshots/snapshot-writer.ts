@@ -42,7 +42,7 @@ export class SnapshotWriter {
   ): Promise<ObjectId> {
     const { objects } = this.deps;
     const put = (content: Parameters<typeof objects.writeSnapshot>[1]) =>
-      objects.writeSnapshot(id, content, manifest.expires, Math.min(1, members.length - 1));
+      objects.writeSnapshot(id, content, manifest, Math.min(1, members.length - 1));
     if ((saved.state?.length ?? 0) <= inlineBytesMax) return put(saved);
     const previous = await objects.referenceIn(snapshot.state).catch(() => undefined);
     // Dropped objects are not accepted again, so a state that recurs must get a new id: the
