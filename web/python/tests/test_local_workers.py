@@ -160,16 +160,81 @@ def test_a_named_function_with_a_lock_keeps_the_standard_pools_values(start):
     assert printed == "1 2\n", notices
 
 
-@pytest.mark.parametrize("method", ["fork", "spawn"])
-def test_no_process_runs_the_initializer_twice_for_a_copy_of_the_code(start, method):
+@pytest.mark.parametrize("kind", ["Pool", "Executor"])
+@pytest.mark.parametrize("set_up", ["take, [ids]", "lambda: take(ids)", "take, [None]"])
+def test_forked_workers_that_have_run_the_initializer_get_lambdas(start, tmp_path, kind, set_up):
     source = f"""
+        import multiprocessing, threading, lull
+        multiprocessing.set_start_method("fork")
+        lock, weights, state, name = threading.Lock(), [1], {{}}, None
+        def take(ids):
+            global name
+            with open("begun", "a") as log: log.write("x")
+            name = state["name"] = ids.get() if ids else "a"
+        def weigh(x):
+            with lock: return x * weights[0], name, state
+        ids = multiprocessing.Queue()
+        ids.put("a")
+        with lull.{kind}(1, {"None, " * (kind == "Executor")}{set_up}, local=True) as pool:
+            for weights[0], offset in (1, 0), (2, 10), (3, 20):
+                print(*pool.map(lambda x: weigh(x + offset), [1]))
+    """
+    printed, notices = start(source).communicate(timeout=120)
+    assert printed.splitlines() == [str((n, "a", {"name": "a"})) for n in (1, 22, 63)], notices
+    assert (tmp_path / "begun").read_text() == "x"
+
+
+def test_forked_workers_refuse_a_value_that_their_initializer_should_have_seen(start):
+    source = """
+        import multiprocessing, lull
+        scale = 1
+        def begin(): global seen; seen = scale
+        with lull.Pool(1, begin, context=multiprocessing.get_context("fork"), local=True) as pool:
+            scale = 2
+            pool.apply(lambda: seen * scale)
+    """
+    assert (
+        "cannot get <lambda> or its values afterwards" in start(source).communicate(timeout=120)[1]
+    )
+
+
+@pytest.mark.parametrize(
+    "opened, end",
+    [
+        ("Pool(1, block, local=True)", "pool.apply_async(abs, [1]); began.wait()"),
+        (
+            "Executor(1, None, block, local=True)",
+            "pool.submit(abs, 1); began.wait(); pool.kill_workers()",
+        ),
+        (
+            "Executor(1, None, block, local=True)",
+            "pool.submit(abs, 1); began.wait(); raise KeyboardInterrupt",
+        ),
+    ],
+)
+def test_a_pool_ends_although_its_initializer_blocks(start, opened, end):
+    source = f"""
+        import contextlib, multiprocessing, threading, lull
+        multiprocessing.set_start_method("fork")
+        began = multiprocessing.Event()
+        def block(): began.set(), threading.Event().wait()
+        with contextlib.suppress(KeyboardInterrupt), lull.{opened} as pool:
+            {end}
+        print("ended")
+    """
+    printed, notices = start(source).communicate(timeout=120)
+    assert printed == "ended\n", notices
+
+
+def test_no_process_runs_the_initializer_twice_for_a_copy_of_the_code(start):
+    source = """
         import multiprocessing, os, lull
         scale = 1
         def begin():
             global seen
             seen = open(str(os.getpid()), "x").close() or scale
         if __name__ == "__main__":
-            context = multiprocessing.get_context({method!r})
+            context = multiprocessing.get_context("spawn")
             with lull.Pool(1, begin, (), 1, context, local=True) as pool:
                 scale = 2
                 first, second = pool.map(lambda _: (seen, os.getpid()), range(2), 1)

@@ -111,20 +111,25 @@ class LocalExecutor(TaskExecutor):
     def __exit__(self, kind: type[BaseException] | None, *_: object) -> None:
         # The workers of `lull.Executor` ignore Ctrl-C, so the script must cancel their calls.
         if kind and issubclass(kind, KeyboardInterrupt) and self._options.is_explicit:
-            self._side.tracker.cancel()
+            self._stop()
         self.shutdown(wait=True)
         if kind:
             self._side.leave()
 
+    def _stop(self) -> None:
+        """Cancels all calls and kills all workers, including any that the initializer blocks."""
+        self._side.tracker.cancel()
+        self.kill()
+
     def _start_workers(self) -> None:
-        """Starts spawned workers early, so that they report the values of their global variables.
+        """Starts patched workers early, so that they report the values of their global variables.
 
         If these differ from the script's, Lull must send the script's values along with a function.
         """
-        if (spawned := self._side.router.spawned) and not spawned.has_started:
+        if (patched := self._side.router.patched) and not patched.has_started:
             assert self.supervisor
             with self._side.encoding:
-                if not spawned.has_started:
+                if not patched.has_started:
                     with self._side.starting(self.supervisor):
                         super().submit(int)
 
@@ -133,7 +138,7 @@ class ExplicitExecutor(LocalExecutor):
     """The mixin for `lull.Executor(local=True)`, which adds `terminate_workers` on any Python."""
 
     def terminate_workers(self) -> None:
-        self._side.tracker.cancel()
+        self._stop()
         self.shutdown(wait=False, cancel_futures=True)
 
     kill_workers = terminate_workers

@@ -74,7 +74,7 @@ class CallEncoder:
             moment.pinned = None
         return bundle, *added
 
-    def allow_hooks_for_initargs(self) -> bool:
+    def ease_initializer(self) -> bool:
         """Stops pickling passively if only their own pickling methods can send `initargs`.
 
         Returns whether it has stopped.

@@ -27,10 +27,11 @@ from lull._jobs.call import CallGroup, CallThread
 from lull._jobs.call_encoder import CallEncoder, WorkerSetup
 from lull._local.calls import Calls
 from lull._local.offers import script_offers
+from lull._local.origin import WorkerOrigin
+from lull._local.patched_workers import PatchedWorkers
 from lull._local.reporter import Reporter
 from lull._local.request import LocalRequest
 from lull._local.router import FORKED, SCRIPTLESS, SPAWNED, Router
-from lull._local.spawned_workers import SpawnedWorkers
 from lull._local.spool import Spool
 from lull._local.supervisor import WorkerSupervisor
 from lull._local.task import Task
@@ -39,6 +40,7 @@ from lull._local.task_tracker import TaskTracker
 from lull._local.worker_session import WorkerSession
 from lull._local.worker_start import WorkerStart
 from lull._options.options import Options
+from lull._shipping.call_bundle import Invocation
 from lull._shipping.definition import parse_if_valid
 from lull._shipping.local_limits import LocalLimits
 
@@ -46,6 +48,7 @@ if TYPE_CHECKING:
     from multiprocessing.context import BaseContext
 
 _WAITING_FORKS_MAX = 16
+_NOTHING = Invocation(int, (), {})
 
 
 class LocalSide(CallEncoder):
@@ -76,7 +79,10 @@ class LocalSide(CallEncoder):
             pickler,
             self._offers.log,
         )
-        self._kind, can_fork = _kind_of_workers(setup.context, options), _can_fork(setup)
+        self._kind = _kind_of_workers(setup.context, options)
+        # Further forks would run the initializer again, which may then wait for ever for its id.
+        is_initialized = setup.initializer is not None and self._kind != SCRIPTLESS
+        can_fork = _can_fork(setup) and not is_initialized
         self._session.local_limits = LocalLimits(can_fork)
         self._pickles_code = pickler.__module__.partition(".")[0] not in (
             "_pickle",
@@ -84,10 +90,10 @@ class LocalSide(CallEncoder):
         )
         self.tasks_max: int | None = None
         """How many tasks a worker runs before it is replaced, or None for no limit."""
-        is_patched = self._kind == SPAWNED and options.is_explicit
-        spawned = SpawnedWorkers(self, self._session) if is_patched else None
+        is_patched = (self._kind == SPAWNED or is_initialized) and options.is_explicit
+        patched = PatchedWorkers(self, self._session) if is_patched else None
         open_forks = self._open_forks if can_fork else None
-        self.router = Router(self, self._kind, spawned, open_forks, self._open_helpers)
+        self.router = Router(self, self._kind, patched, open_forks, self._open_helpers)
         tracker.open_session = functools.partial(WorkerSession, tracker, self._offers, self.router)
         # Once a large task has filled the pipe, it would be too late to read further.
         tracker.wants_more = self._offers.is_due
@@ -101,27 +107,36 @@ class LocalSide(CallEncoder):
                 context.get_context("spawn"),
                 start._replace(initargs=(), initializer=None),
             )
-        elif self.router.spawned:
+        elif self.router.patched:
             start = start._replace(endpoint=self.tracker.endpoint)
-            self.tracker.listen()
         supervisor = WorkerSupervisor(context, start, imports_script=self._kind != SCRIPTLESS)
         # Only the garbage collector frees this object, and the workers' pipes must not wait for it.
         self.tracker.kill = weak_method(supervisor.kill)
-        if self.router.spawned:
-            self.router.spawned.has_failed_start = weak_method(supervisor.has_failed_start)
+        if self.router.patched:
+            self.router.patched.has_failed_start = weak_method(supervisor.has_failed_start)
         return supervisor
 
     @contextlib.contextmanager
     def starting(self, supervisor: WorkerSupervisor) -> Iterator[None]:
-        """Wraps the start of the pool's first workers, and gives spawned ones the initializer."""
-        if not (spawned := self.router.spawned):
+        """Wraps the start of the pool's first workers, and gives patched ones the initializer."""
+        if not (patched := self.router.patched):
             yield
             return
         start = supervisor.worker_start
+        if self._kind == FORKED:
+            start = start._replace(origin=WorkerOrigin())
         has_name = callable(start.initializer) and self._can_name(start.initializer, start.initargs)
-        with self.encoding, spawned.starting(start, has_name, self.tracker.pickler) as adapted:
+        with self.encoding, patched.starting(start, has_name, self.tracker.pickler) as adapted:
             supervisor.worker_start = adapted
             yield
+            self.tracker.listen()
+
+    def ease_initializer(self) -> bool:
+        """Leaves an initializer that cannot be sent out of the bundles, since forks have run it."""
+        if self._kind != FORKED or self.options.resume or self.initializer in (None, _NOTHING):
+            return super().ease_initializer()
+        self.initializer = _NOTHING
+        return True
 
     def request(
         self,

@@ -213,7 +213,7 @@ class LocalRequest(Request):
                 if bundle.job.reads_arguments:
                     bundle, _, capture = self._encoder.encode(calls.invocation(), self._moment)
         except Exception as error:
-            if not self._router.can_fork and self._encoder.allow_hooks_for_initargs():
+            if not self._router.can_fork and self._encoder.ease_initializer():
                 return self._capture(calls, roots)
             return None, self._refusals.setdefault(code, str(error))
         is_incomplete = bundle.job.substitutes and self._encoder.is_passive

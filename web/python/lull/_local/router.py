@@ -1,7 +1,7 @@
 """Chooses how local workers get a call's code, using the first of these five ways that works.
 
 1. By name, as in a standard pool, if forked workers already have the code.
-2. As a patch of what spawned workers lack, which they load into the modules that they imported.
+2. As a patch that workers load into their own modules, if they were spawned or have an initializer.
 3. By value, as a copy like the one that donors get, if all that the code needs can be copied.
 4. By forking new workers, which inherit everything.
 5. Where forking is not possible, with pickle or cloudpickle.
@@ -22,9 +22,9 @@ from lull._jobs.call_encoder import CallEncoder
 from lull._jobs.request import Prepared
 from lull._local.messages import Scope
 from lull._local.patch import Patch
+from lull._local.patched_workers import PatchedWorkers
 from lull._local.pickles import dump_local, find_cloudpickle
 from lull._local.route import Route
-from lull._local.spawned_workers import SpawnedWorkers
 from lull._local.task_executor import TaskExecutor
 from lull._random.discovery import find_generators
 from lull._shipping.call_bundle import CallBundle
@@ -37,6 +37,10 @@ FORKED, SPAWNED, SCRIPTLESS = range(3)
 
 They are forked from the script, spawned and import the script, or spawned without importing it.
 """
+_ONLY_NAMED = (
+    "The pool's processes have run the initializer, and cannot get {} or its values afterwards. "
+    "Define it at the top level, before you create the pool."
+)
 _CheckResults = dict[tuple[int, ...], tuple[object, bool]]
 """Maps the ids of some functions and classes to those objects, and to the result of a check."""
 
@@ -44,7 +48,7 @@ _CheckResults = dict[tuple[int, ...], tuple[object, bool]]
 class Router:
     """Chooses how one pool's workers get each call's code: by name, by value, or by forking.
 
-    `spawned` is None unless the workers are spawned and get a patch. `open_forks` forks new workers
+    `patched` is None unless the workers get a patch. `open_forks` forks new workers
     that inherit the given objects, and is None if the pool may not fork. `open_helpers` starts
     workers that have not run the initializer. Both return the new workers' executor.
     """
@@ -53,11 +57,11 @@ class Router:
         self,
         encoder: CallEncoder,
         kind: int,
-        spawned: SpawnedWorkers | None,
+        patched: PatchedWorkers | None,
         open_forks: Callable[[dict[int, object], int], TaskExecutor] | None,
         open_helpers: Callable[[], TaskExecutor],
     ) -> None:
-        self._encoder, self._kind, self.spawned = encoder, kind, spawned
+        self._encoder, self._kind, self.patched = encoder, kind, patched
         self._open_forks, self._open_helpers = open_forks, open_helpers
         self.encoding = encoder.encoding
         self._helpers: TaskExecutor | None = None
@@ -142,6 +146,8 @@ class Router:
             and (found := self._through_patch(roots, scope, prepared))
         ):
             return found
+        if self._kind == FORKED and self._encoder.initializer:
+            raise LullError(_ONLY_NAMED.format(getattr(roots[0], "__name__", "the call")))
         if prepared and is_complete:
             return self._through_bundle(roots, scope, prepared)
         if self._open_forks and not self._has_imported(roots):
@@ -158,7 +164,7 @@ class Router:
                 raise
             return self._through_bundle(roots, scope, prepared)
         # With the patch, the call sees the same values whichever worker runs it.
-        return self._shared(scope, self.spawned.patch if self.spawned else None), pickled
+        return self._shared(scope, self.patched.patch if self.patched else None), pickled
 
     def _add_to_patch(
         self, roots: list[Any], bundle: CallBundle, capture: Capture
@@ -167,11 +173,11 @@ class Router:
 
         Returns None if the patch cannot serve these calls.
         """
-        if self.spawned is None or self.spawned.lack_initializer:
+        if self.patched is None or self.patched.lack_initializer:
             return None
         if self._keeps_imported_values(roots, bundle, capture):
             return None
-        return self.spawned.patch.add(roots, bundle, capture)
+        return self.patched.patch.add(roots, bundle, capture)
 
     def _keeps_imported_values(
         self, roots: list[Any], bundle: CallBundle, capture: Capture
@@ -180,7 +186,7 @@ class Router:
 
         That is so for a named function that reaches a value that cannot be sent, such as a lock.
         """
-        if self._open_forks or not (self.spawned and bundle.job.substitutes):
+        if self._open_forks or not (self.patched and bundle.job.substitutes):
             return False
         if not self._has_code(roots) or self._has_imported(roots):
             return False
@@ -188,17 +194,17 @@ class Router:
 
     def _has_imported(self, roots: list[Any]) -> bool:
         """Whether the import has given spawned workers this code and the script's values for it."""
-        if not ((spawned := self.spawned) and self._has_code(roots)):
+        if not ((patched := self.patched) and self._has_code(roots)):
             return False
-        return _check_once(self._import_checks, roots, lambda: spawned.have_imported(roots))
+        return _check_once(self._import_checks, roots, lambda: patched.have_imported(roots))
 
     def _through_patch(
         self, roots: list[Any], scope: Scope, prepared: Prepared
     ) -> tuple[Route, bytes] | None:
         changes = self._add_to_patch(roots, prepared.bundle, prepared.capture)
-        if changes is None or self.spawned is None:
+        if changes is None or self.patched is None:
             return None
-        patch = self.spawned.patch
+        patch = self.patched.patch
         # Only the generators among `roots` have keys that mean something in a spawned worker.
         digests = {key: one for key, one in scope.streams.digests.items() if key < 0}
         scope = scope._replace(streams=scope.streams._replace(digests=digests), changes=changes)
@@ -253,7 +259,7 @@ class Router:
 
     def _runs_initializer(self) -> bool:
         """Whether the pool's own workers run its initializer, if it has one, when they start."""
-        return self._kind != SCRIPTLESS and not (self.spawned and self.spawned.lack_initializer)
+        return self._kind != SCRIPTLESS and not (self.patched and self.patched.lack_initializer)
 
     def _with_initializer(self, roots: list[Any]) -> list[Any]:
         initializer = self._encoder.initializer

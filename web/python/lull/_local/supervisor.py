@@ -58,7 +58,7 @@ class WorkerSupervisor:
         """The function that is called before each process is created."""
         self.last_answered: int | None = None
         """The id of the last task whose result the script has read in full."""
-        self._has_failed_start = False
+        self.has_ended = self._has_failed_start = False
 
     def __getattr__(self, name: str) -> Any:
         return getattr(self._context, name)
@@ -107,10 +107,11 @@ class WorkerSupervisor:
             ]
 
     def kill(self, tasks: Container[int] | None = None) -> None:
-        """Kills the workers that run these tasks, or all of them."""
-        with self._lock:
+        """Kills the workers that run these tasks, or all of them, which are then not replaced."""
+        self.has_ended |= tasks is None
+        with self._lock, self._quiet_results():
             for process, status in self._statuses.items():
-                with contextlib.suppress(AttributeError, OSError), self._quiet_results(tasks):
+                with contextlib.suppress(AttributeError, OSError):
                     if tasks is None or status.read()[1] in tasks:
                         process.kill()
 
@@ -134,12 +135,9 @@ class WorkerSupervisor:
             self._queues[1]._writer.close()
 
     @contextlib.contextmanager
-    def _quiet_results(self, tasks: Container[int] | None) -> Iterator[None]:
-        """Holds the result pipe's write lock, so that no worker is killed halfway through a result.
-
-        If `tasks` is None, all workers are being killed, and so the lock is not taken.
-        """
-        lock = None if tasks is None else self._queues[1]._wlock
+    def _quiet_results(self) -> Iterator[None]:
+        """Holds the result pipe's write lock, so that no worker is killed while it writes."""
+        lock = self._queues[1]._wlock if self._statuses else None
         is_held = lock is not None and lock.acquire(timeout=_EXIT_SECONDS_MAX)
         try:
             yield

@@ -31,7 +31,7 @@ class TaskExecutor(_StandardClass):  # type: ignore[misc]
     supervisor: WorkerSupervisor | None = None
     unpacks_results = True
 
-    def kill(self, tasks: Container[int]) -> None:
+    def kill(self, tasks: Container[int] | None = None) -> None:
         if self.supervisor:
             self.supervisor.kill(tasks)
 
@@ -83,7 +83,7 @@ class _ResultWaiter:
         from concurrent.futures.process import _ResultItem
 
         manager, supervisor = self._manager, self._supervisor
-        if supervisor is None:
+        if supervisor is None or supervisor.has_ended:
             return False
         dead = [process for process in list(manager.processes.values()) if _has_ended(process)]
         # A worker's last result comes before the news of its death.

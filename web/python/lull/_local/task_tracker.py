@@ -246,7 +246,7 @@ class TaskTracker:
                 self.reporter.finished -= task.rows - task.next_row
             helpers, self.helpers = list(self.helpers), weakref.WeakSet()
         for executor in helpers:
-            executor.kill({task.id for task in abandoned})
+            executor.kill(None if abandoned else ())
             executor.shutdown(cancel_futures=True)
         if server:
             server.close()

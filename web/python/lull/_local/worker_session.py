@@ -184,8 +184,8 @@ class WorkerSession:
 
     def report_origin(self, digests: OriginDigests) -> CodeUpdate | None:
         """Takes a spawned worker's variables, and returns what it needs for the initializer."""
-        assert self._router.spawned
-        update, loaded = self._router.spawned.greet(digests)
+        assert self._router.patched
+        update, loaded = self._router.patched.greet(digests)
         self._loaded[type(loaded.code)] = loaded
         return update
 

@@ -48,6 +48,8 @@ class WorkerStart(NamedTuple):
     """The environment variables to set in the worker."""
     script_file: str | None = None
     inherited: Mapping[int, object] | None = None
+    origin: WorkerOrigin | None = None
+    """A forked worker's initial variables, which the script reads once for all workers."""
 
 
 def start_worker(
@@ -72,7 +74,7 @@ def start_worker(
         _follow_script()
     patch = None
     if start.endpoint:
-        worker.code.expect_patch(origin := WorkerOrigin())
+        worker.code.expect_patch(origin := start.origin or WorkerOrigin())
         try:
             patch = worker.link_to(start.endpoint).report_origin(origin.digests)
         except (EOFError, OSError):

@@ -1,4 +1,4 @@
-"""Tracks what the spawned workers of a pool with `local=True` have, and prepares their start."""
+"""Tracks what the patched workers of a pool with `local=True` have, and prepares their start."""
 
 from __future__ import annotations
 
@@ -24,8 +24,8 @@ from lull._traces.variables import global_variable
 _ORIGIN_POLL_SECONDS = 0.1
 
 
-class SpawnedWorkers:
-    """Knows the variables that a pool's spawned workers have imported, and what they were sent.
+class PatchedWorkers:
+    """Knows the variables that a pool's workers have started with, and what they were sent.
 
     Each worker reports its variables when it starts. In return it gets what the initializer needs,
     so that the initializer runs once, at once, and with the script's values.
@@ -58,11 +58,13 @@ class SpawnedWorkers:
         """
         try:
             bundle = self._bundle_initializer() if self._encoder.initializer else None
-            is_named = has_name and not (bundle and not bundle.job.substitutes)
+            is_named = bool(start.origin) or (
+                has_name and not (bundle and not bundle.job.substitutes)
+            )
             self.lack_initializer = bool(self._encoder.initializer) and not is_named
             if not is_named:
                 start = start._replace(initializer=None, initargs=())
-            elif bundle or type(start.initializer) is types.FunctionType:
+            elif not start.origin and (bundle or type(start.initializer) is types.FunctionType):
                 # Other callables may hold a queue, which can only be pickled with the process.
                 start = start._replace(initializer=bytes(pickler.dumps(start.initializer)))
             yield start
@@ -110,4 +112,4 @@ class SpawnedWorkers:
                 needs_hooks = bundle.job.substitutes and bundle.can_send(bundle.initializer_capture)
                 return CallBundle(*arguments) if needs_hooks else bundle
         except Exception:
-            return self._bundle_initializer() if self._encoder.allow_hooks_for_initargs() else None
+            return self._bundle_initializer() if self._encoder.ease_initializer() else None
