@@ -26,7 +26,7 @@ import { VisitorLog } from './visitor-log.ts';
 import { outsideServices, shareEnvironment } from './share-settings.ts';
 import { keepTunnel } from './tunnel-keeper.ts';
 import { runTunnelProcess } from './tunnel-process.ts';
-import { chooseTunnel, tailscale, tunnelCommand } from './tunnel-programs.ts';
+import { chooseTunnels, tailscale, tunnelCommand } from './tunnel-programs.ts';
 
 const nextSteps = [
   'On this machine, "python -m lull script.py" and Lull\'s commands now use your donors.',
@@ -37,7 +37,7 @@ const nextSteps = [
 export async function runShare(command: ShareCommand, context: CommandContext): Promise<void> {
   const { env } = context;
   const report = stderrReporter(context);
-  const program = command.lan ? undefined : chooseTunnel(command.tunnel, env);
+  const programs = command.lan ? [] : chooseTunnels(command.tunnel, env);
   if ((await findSharedSite(env)) !== undefined)
     throw new LullError(
       'refused',
@@ -100,6 +100,31 @@ export async function runShare(command: ShareCommand, context: CommandContext): 
         : `The address has changed. Your scripts and jobs carry on, but your donors need the new link:\n${origin}/${fragment}\n`,
     );
   };
+  const openTunnel = async () => {
+    for (const [at, program] of programs.entries()) {
+      if (signal.aborted) return;
+      const tunnel = await tunnelCommand(program, server.port, folder, env);
+      const choice =
+        command.tunnel === undefined && program.name === tailscale.name
+          ? ' For a link without an account, add --tunnel cloudflared.'
+          : '';
+      console.log(`Opening a tunnel with ${program.name}.${choice}`);
+      if (at > 0) console.log(program.disclosure);
+      await keepTunnel(
+        {
+          program,
+          hasAlternative: at < programs.length - 1,
+          fixedOrigin: command.publicUrl,
+          run: (onLine, stop) => runTunnelProcess(tunnel.words, tunnel.env, onLine, stop),
+          probe: (origin) => probeTunnel(origin, invite.key, env),
+          hasVisitors: () => visitors.hasVisitors,
+          onAddress,
+          report,
+        },
+        signal,
+      );
+    }
+  };
 
   const work: Promise<unknown>[] = [];
   let withdraw: (() => Promise<void>) | undefined;
@@ -111,7 +136,7 @@ export async function runShare(command: ShareCommand, context: CommandContext): 
       report(`Scripts cannot find this site, so set LULL_URL to its link: ${messageOf(error)}`);
       return undefined;
     });
-    const services = [program?.disclosure ?? [], outsideServices(environment)].flat();
+    const services = [programs[0]?.disclosure ?? [], outsideServices(environment)].flat();
     console.log(`Your private site keeps its jobs and files in ${folder}`);
     if (services.length > 0) console.log(['Outside services:', ...services].join('\n- '));
     // Pools need no store, so a machine on which it cannot run can still share.
@@ -120,29 +145,8 @@ export async function runShare(command: ShareCommand, context: CommandContext): 
         if (!signal.aborted) report(`Only your donors' tabs keep jobs. ${messageOf(error)}`);
       }),
     );
-    if (program === undefined) printLanLink(server, fragment, context);
-    else {
-      const tunnel = await tunnelCommand(program, server.port, folder, env);
-      const choice =
-        command.tunnel === undefined && program === tailscale
-          ? ' For a link without an account, add --tunnel cloudflared.'
-          : '';
-      console.log(`Opening a tunnel with ${program.name}.${choice}`);
-      work.push(
-        keepTunnel(
-          {
-            program,
-            fixedOrigin: command.publicUrl,
-            run: (onLine, stop) => runTunnelProcess(tunnel.words, tunnel.env, onLine, stop),
-            probe: (origin) => probeTunnel(origin, invite.key, env),
-            hasVisitors: () => visitors.hasVisitors,
-            onAddress,
-            report,
-          },
-          signal,
-        ),
-      );
-    }
+    if (command.lan) printLanLink(server, fragment, context);
+    else work.push(openTunnel());
     await Promise.all([untilInterrupted(signal), ...work]);
   } finally {
     ending.abort();

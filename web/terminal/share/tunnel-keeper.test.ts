@@ -2,9 +2,9 @@ import { once } from 'node:events';
 import { beforeEach, expect, onTestFinished, test, vi } from 'vitest';
 import { cloudflaredOutput, tailscaleOutput } from '../testing/tunnel-output.ts';
 import { keepTunnel, type ProbeResult } from './tunnel-keeper.ts';
-import { chooseTunnel, cloudflared, tailscale, type TunnelProgram } from './tunnel-programs.ts';
+import { chooseTunnels, cloudflared, tailscale, type TunnelProgram } from './tunnel-programs.ts';
 
-const ssh = chooseTunnel(['ssh', 'service'], {});
+const ssh = chooseTunnels(['ssh', 'service'], {})[0]!;
 const [one, two] = ['https://one.test', 'https://two.test'];
 const silence = { kind: 'silent', reason: 'no response' } as const;
 
@@ -13,7 +13,7 @@ beforeEach(() => {
   return () => vi.useRealTimers();
 });
 
-function keep(program: TunnelProgram, fixedOrigin?: string) {
+function keep(program: TunnelProgram, fixedOrigin?: string, hasAlternative = false) {
   const stop = new AbortController();
   onTestFinished(() => stop.abort());
   const tunnel = {
@@ -32,6 +32,7 @@ function keep(program: TunnelProgram, fixedOrigin?: string) {
     {
       program,
       fixedOrigin,
+      hasAlternative,
       async run(onLine, signal) {
         tunnel.starts++;
         tunnel.print = (...lines) => lines.forEach((line) => onLine(line));
@@ -61,6 +62,28 @@ async function working() {
   expect(tunnel.addresses).toEqual([one]);
   return tunnel;
 }
+
+test.each([
+  { hasWorked: false, starts: 1, report: /cannot open a tunnel[^]*Logged out/ },
+  { hasWorked: true, starts: 2, report: /is being restarted/ },
+])('a program gives way to the next unless it has worked: $hasWorked', async (expected) => {
+  const tunnel = keep(ssh, undefined, true);
+  if (expected.hasWorked) tunnel.working = one;
+  tunnel.print(one, 'Logged out.');
+  await tunnel.pass(0.1);
+  tunnel.exit();
+  await tunnel.pass(5);
+  expect([tunnel.starts, tunnel.reports]).toEqual([
+    expected.starts,
+    [expect.stringMatching(expected.report)],
+  ]);
+});
+
+test('names the port that cloudflared needs, when it opens no tunnel', async () => {
+  const tunnel = keep(cloudflared);
+  await tunnel.pass(20);
+  expect(tunnel.reports).toEqual([expect.stringContaining('port 7844')]);
+});
 
 test('gives an address only once it leads to this site, whatever else is printed', async () => {
   const tunnel = keep(ssh);

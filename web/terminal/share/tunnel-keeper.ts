@@ -15,6 +15,8 @@ type Failure = Exclude<ProbeResult, { kind: 'reached' }> & { readonly origin: st
 
 export interface TunnelOptions {
   readonly program: TunnelProgram;
+  /** Whether another program can be tried if this one ends without having worked. */
+  readonly hasAlternative: boolean;
   /** An origin to use instead of the addresses in the program's output. */
   readonly fixedOrigin?: string | undefined;
   /** Runs the program, and resolves when it has ended. */
@@ -43,16 +45,20 @@ const linesKept = 8;
 const originsKept = 8;
 
 /**
- * Keeps the tunnel running until `signal` aborts, and resolves when its program has ended. Rejects
- * if `run` does.
+ * Keeps the tunnel running until `signal` aborts or it gives way to an alternative, and resolves
+ * when its program has ended. Rejects if `run` does.
  */
 export async function keepTunnel(options: TunnelOptions, signal: AbortSignal): Promise<void> {
-  let lastMessage = '';
+  let [lastMessage, mayGiveWay] = ['', options.hasAlternative];
   for (let failures = 1; !signal.aborted; failures++) {
     const run = new TunnelRun(options, signal);
     const message = await run.finish();
     if (signal.aborted) return;
-    if (run.hasWorked) [failures, lastMessage] = [1, ''];
+    if (run.hasWorked) [failures, lastMessage, mayGiveWay] = [1, '', false];
+    if (mayGiveWay)
+      return options.report(
+        `${options.program.name} cannot open a tunnel. ${run.describeOutput()}`,
+      );
     // Time stamps and ids differ between the attempts.
     if (message.replaceAll(/\d+/g, '') !== lastMessage) options.report(message);
     lastMessage = message.replaceAll(/\d+/g, '');
@@ -95,7 +101,7 @@ class TunnelRun {
     await running.finally(() => this.#ended.abort());
     const { name } = this.options.program;
     return this.#loss === undefined
-      ? `${name} has ended, and is being restarted. ${this.#describeOutput()}`
+      ? `${name} has ended, and is being restarted. ${this.describeOutput()}`
       : `${this.#loss}, so ${name} is being restarted.`;
   }
 
@@ -182,14 +188,17 @@ class TunnelRun {
   #describeWait(failure: Failure | undefined): string {
     const { name } = this.options.program;
     return failure === undefined
-      ? `Waiting for ${name} to open the tunnel and print its https address. ${this.#describeOutput()}`
-      : `Waiting for ${failure.origin} to answer (${failure.reason}). ${this.#describeOutput()}`;
+      ? `Waiting for ${name} to open the tunnel and print its https address. ${this.describeOutput()}`
+      : `Waiting for ${failure.origin} to answer (${failure.reason}). ${this.describeOutput()}`;
   }
 
-  #describeOutput(): string {
-    return this.#lines.length === 0
-      ? 'It has printed nothing more.'
-      : ['It printed:', ...this.#lines].join('\n  ');
+  describeOutput(): string {
+    const output =
+      this.#lines.length === 0
+        ? 'It has printed nothing more.'
+        : ['It printed:', ...this.#lines].join('\n  ');
+    const { advice } = this.options.program;
+    return advice === undefined || this.hasWorked ? output : `${output}\n${advice}`;
   }
 }
 

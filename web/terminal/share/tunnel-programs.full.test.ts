@@ -9,7 +9,7 @@ import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { cloudflaredOutput, tailscaleOutput } from '../testing/tunnel-output.ts';
 import { runTunnelProcess } from './tunnel-process.ts';
-import { chooseTunnel, cloudflared, originsIn, tunnelCommand } from './tunnel-programs.ts';
+import { chooseTunnels, cloudflared, originsIn, tunnelCommand } from './tunnel-programs.ts';
 
 const standIns = {
   tailscale: `printf '%s\\n' '${tailscaleOutput.serving.join("' '")}'`,
@@ -29,7 +29,7 @@ test.each([
   { asked: ['cloudflared'], args: '--url http://127.0.0.1:{port}', ...cloudflaredOutput },
 ])('with both installed, $asked runs with "$args"', async ({ asked, args, origin }) => {
   const env = await withPrograms('tailscale', 'cloudflared');
-  const program = chooseTunnel(asked, env);
+  const program = chooseTunnels(asked, env)[0]!;
   const lines: string[] = [];
   await runTunnelProcess(
     program.words,
@@ -66,9 +66,9 @@ test('the tunnel ends when Lull is killed', async () => {
 
 test('without a program, names the command that installs one, and offers --lan', async () => {
   const [none, other] = [await withPrograms(), await withPrograms('cloudflared')];
-  expect(() => chooseTunnel(undefined, none, 'win32')).toThrow(/winget install[^]*share --lan/);
-  expect(chooseTunnel(undefined, other).name).toBe('cloudflared');
-  expect(() => chooseTunnel(['tailscale'], other)).toThrow('tailscale is not installed');
+  expect(() => chooseTunnels(undefined, none, 'win32')).toThrow(/winget install[^]*share --lan/);
+  expect(chooseTunnels(undefined, other).map(({ name }) => name)).toEqual(['cloudflared']);
+  expect(() => chooseTunnels(['tailscale'], other)).toThrow('tailscale is not installed');
   await expect(
     runTunnelProcess(['ssh', 'service'], none, () => {}, new AbortController().signal),
   ).rejects.toThrow('"ssh" is not installed');

@@ -11,6 +11,10 @@ export interface TunnelProgram {
   readonly words: readonly string[];
   /** Tells the user what the tunnel's service sees, and how long its address lasts. */
   readonly disclosure: string;
+  /** Variables that the program needs. */
+  readonly env?: Environment;
+  /** What to check if the program opens no tunnel. */
+  readonly advice?: string;
   /** The form of the tunnel's origin, if that is known. */
   readonly origin?: RegExp;
   /** The address is first tried `afterMs` after the program has printed a matching `line`. */
@@ -24,6 +28,8 @@ export const tailscale: TunnelProgram = {
   words: ['tailscale', 'funnel', '{port}'],
   disclosure:
     "Tailscale Funnel carries the traffic encrypted, and sees your donors' IP addresses. The link lasts, but a new name can take ten minutes to reach others.",
+  // Otherwise the Mac app opens its window.
+  env: { TAILSCALE_BE_CLI: '1' },
   origin: /\.ts\.net$/,
   lostAfterMs: 20_000,
 };
@@ -38,6 +44,8 @@ export const cloudflared: TunnelProgram = {
     ),
   disclosure:
     "Cloudflare's quick tunnel sees your donors' IP addresses and could alter the pages that they run. The link is new at every start.",
+  advice:
+    'cloudflared needs outgoing connections to port 7844, and ignores proxies. If your network blocks them, try Tailscale or "lull share --lan".',
   origin: /^https:\/\/(?!api\.)[\w-]+\.trycloudflare\.com$/,
   // A resolver that is asked too early remembers the name as missing.
   ready: { line: /Registered tunnel connection/, afterMs: 10_000 },
@@ -57,20 +65,24 @@ const installCommands: Partial<Record<NodeJS.Platform, string>> = {
   linux: `sudo curl -L -o /usr/local/bin/cloudflared https://github.com/cloudflare/cloudflared/releases/latest/download/cloudflared-linux-${process.arch === 'x64' ? 'amd64' : process.arch} && sudo chmod +x /usr/local/bin/cloudflared`,
 };
 
-/** @throws UsageError if `words` asks for a known program, or for any, and it is not installed */
-export function chooseTunnel(
+/**
+ * Returns the programs to try, in order.
+ * @throws UsageError if `words` asks for a known program, or for any, and it is not installed
+ */
+export function chooseTunnels(
   words: readonly string[] | undefined,
   env: Environment,
   platform = process.platform,
-): TunnelProgram {
+): readonly TunnelProgram[] {
   const wanted = knownPrograms.filter(
     ({ name }) => words === undefined || words.join(' ') === name,
   );
-  if (words !== undefined && wanted.length === 0) return programOf(words);
-  for (const program of wanted) {
+  if (words !== undefined && wanted.length === 0) return [programOf(words)];
+  const installed = wanted.flatMap((program) => {
     const path = locate(program.name, env, platform);
-    if (path !== undefined) return { ...program, words: program.words.with(0, path) };
-  }
+    return path === undefined ? [] : { ...program, words: program.words.with(0, path) };
+  });
+  if (installed.length > 0) return installed;
   const install = installCommands[platform];
   throw new UsageError(
     [
@@ -95,7 +107,7 @@ export async function tunnelCommand(
   const words = program.words.map((word) =>
     word === '{config}' ? config : word.replaceAll('{port}', String(port)),
   );
-  if (!words.includes(config)) return { words, env };
+  if (!words.includes(config)) return { words, env: { ...env, ...program.env } };
   await writeFile(config, '{}\n');
   // cloudflared also reads each of its flags from such a variable.
   const others = Object.entries(env).filter(([name]) => !name.startsWith('TUNNEL_'));
