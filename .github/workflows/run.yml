@@ -26,25 +26,25 @@ jobs:
     env:
       XDG_CACHE_HOME: /cache
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v5
         with:
           # Past releases are built from the history.
           fetch-depth: 0
           persist-credentials: false
       # The checkout belongs to another user than the container's.
       - run: git config --system --add safe.directory '*'
-      - uses: mamba-org/setup-micromamba@v2
+      - uses: mamba-org/setup-micromamba@v3
         with:
           micromamba-binary-path: /usr/local/bin/micromamba
           init-shell: none
-      - uses: actions/cache@v4
+      - uses: actions/cache@v5
         with:
           path: /cache/lull-tests
           key: ${{ inputs.arguments }}-${{ hashFiles('.ci/run', 'package-lock.json', 'e2e/harness/**', 'worker/rewriter/**') }}
           restore-keys: ${{ inputs.arguments }}-
       # Firefox does not start as root in a home that belongs to another user, as the runner's does.
       - run: HOME=/root .ci/run ${{ inputs.arguments }}
-      - uses: actions/upload-artifact@v4
+      - uses: actions/upload-artifact@v6
         if: failure()
         with:
           name: ${{ inputs.arguments }}
