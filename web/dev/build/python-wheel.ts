@@ -38,9 +38,10 @@ export const pythonWheel = (): Plugin => ({
 
 export function packWheel(files: Files, version: string, platformTag: string) {
   const tag = `py3-none-${platformTag}`;
+  const hasWebRtc = Object.keys(files).some((path) => path.startsWith(webRtcFolder));
   return {
     fileName: `lull-${version}-${tag}.whl`,
-    source: zipWheel({ ...files, ...distInfo(version, tag) }, version),
+    source: zipWheel({ ...files, ...distInfo(version, tag, hasWebRtc) }, version),
   };
 }
 
@@ -55,7 +56,8 @@ export function filesIn(folder: string, pattern: RegExp, destination: string): F
   );
 }
 
-function distInfo(version: string, tag: string): Files {
+/** The WebRTC module contains libdatachannel, which has a licence of its own. */
+function distInfo(version: string, tag: string, hasWebRtc: boolean): Files {
   const project = readFileSync(`${root}/web/python/pyproject.toml`, 'utf8');
   const field = (key: string) => new RegExp(`^${key} = \\[?"(.*)"]?$`, 'm').exec(project)![1]!;
   const folder = `lull-${version}.dist-info`;
@@ -67,7 +69,7 @@ function distInfo(version: string, tag: string): Files {
       `Version: ${version}`,
       `Summary: ${field('description')}`,
       `Requires-Python: ${field('requires-python')}`,
-      `License-Expression: ${field('license')}`,
+      `License-Expression: ${field('license')}${hasWebRtc ? ' AND MPL-2.0' : ''}`,
       'License-File: LICENSE',
       'Provides-Extra: deno',
       `Requires-Dist: ${field('deno')} and extra == 'deno'`,
