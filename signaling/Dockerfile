@@ -16,4 +16,6 @@ RUN install -d -o node -g node /data && ln -s /opt/lull/web/terminal/lull.mjs /u
 USER node
 ENV HOST=::
 EXPOSE 8787 8787/udp
-CMD ["sh", "-c", "exec lull start --public \"$PUBLIC_URL\" --directory /data"]
+# Unlike a named volume, a new bind mount belongs to root.
+CMD test -w /data || { echo "/data is not writable. Give its folder to the user 1000: chown 1000 <folder>" >&2; exit 1; }; \
+  exec lull start --public "$PUBLIC_URL" --directory /data
