@@ -282,6 +282,18 @@ def test_calls_return_although_the_display_has_died(manual, monkeypatch):
         assert future.result(120) == 1
 
 
+def test_a_pool_says_that_its_gateway_does_not_answer(manual, monkeypatch):
+    told = threading.Event()
+    monkeypatch.setattr(_display, "_SILENT_SECONDS", 0)
+    monkeypatch.setattr(_display, "notify", lambda text: "does not answer" in text and told.set())
+    status = {"state": "queued", "reason": ""}
+    monkeypatch.setattr(dispatcher.Activity, "_status", lambda _: told.wait() and status)
+    with lull.Executor(progress=True) as pool:
+        pool.submit(abs, 1)
+        assert told.wait(120)
+        pool.kill_workers()
+
+
 def raised(module, name):
     return {RAISED: ([(None, module, name)], (0,), {}, None, "\x1b[2J", False)}
 

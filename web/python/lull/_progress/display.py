@@ -18,6 +18,8 @@ _TRANSFERS = ("uploading", "downloading", "loading")
 _DRAW_EVERY_SECONDS = 0.5
 _POLL_EVERY_SECONDS = 5.0
 _PRINT_EVERY_SECONDS = 15.0
+_SILENT_SECONDS = 20.0
+_SILENT = "waiting for the gateway, which does not answer. Its process may be stopped."
 _COLOUR = re.compile(r"\x1b\[[\d;]*m")
 
 _shown_expiries: set[tuple[str, int]] = set()
@@ -85,11 +87,14 @@ class Display:
     def _watch(self, current_status: Callable[[], Any]) -> None:
         reason, printed_at = "", time.monotonic()
         while not self._closed.wait(_DRAW_EVERY_SECONDS if self._bar else _POLL_EVERY_SECONDS):
+            (silence := threading.Timer(_SILENT_SECONDS, self.notify, [_SILENT])).start()
             try:
                 status = current_status()
             except LullError:
                 # The thread that waits for the job reports this, unless it can reconnect.
                 continue
+            finally:
+                silence.cancel()
             show_expiry(status, self.notify)
             if self._bar:
                 fraction, line = _progress_of(status)
