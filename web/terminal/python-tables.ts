@@ -4,6 +4,7 @@ import { version } from '../client/node/version.ts';
 import { jobOptions, schedulingOptions } from '../client/api/job-spec.ts';
 import { tableOptionsEntries } from '../data/text/table/options-schema.ts';
 import * as sizes from '../data/text/table/size-limit.ts';
+import { jobItemsMax } from '../kernel/limits.ts';
 
 const poolOptions = Object.entries(jobOptions).flatMap(([name, option]) =>
   'inPools' in option ? [] : name,
@@ -18,6 +19,7 @@ export const pythonTables =
 POOL_JOB_OPTIONS = ${tuple(poolOptions)}
 SCHEDULING_OPTIONS = ${tuple(schedulingOptions)}
 TABLE_OPTIONS = ${tuple(['table', ...Object.keys(tableOptionsEntries)])}
+ITEMS_LIMIT = ${jobItemsMax}, "A job may have at most ${jobItemsMax.toLocaleString('en')} items. For endless input, use the imap of a lull.Pool."
 TABLE_LIMIT = ${sizes.tableBytesMax}, "${sizes.tableTooLarge}"
 WORKBOOK_LIMIT = ${sizes.workbookBytesMax}, "${sizes.workbookTooLarge}"
 `;

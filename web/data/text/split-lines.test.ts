@@ -57,6 +57,13 @@ describe('LineReader', () => {
     expect(() => linesIn(bytes)).toThrow(message);
   });
 
+  it('rejects an endless line soon after the limit', () => {
+    const [reader, mebibyte] = [new LineReader(), Buffer.alloc(2 ** 20, 'x')];
+    reader.push(Buffer.from('first\n'));
+    for (let count = 0; count <= 16; count++) reader.push(mebibyte);
+    expect(() => reader.push(mebibyte)).toThrow('Line 2 is longer than 16 MiB');
+  });
+
   it('accepts a literal replacement character', () => {
     expect(linesIn(Buffer.from('a\uFFFDb\n'))).toEqual(['a\uFFFDb']);
   });

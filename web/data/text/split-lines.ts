@@ -1,12 +1,13 @@
 // Splits text into lines, for any encoding and line ending. The form, trial runs, jobs and the CLI
 // all read lines through this file.
 import { concatBytes } from '../../kernel/lib/bytes/bytes.ts';
+import { segmentBytesMax } from '../../kernel/limits.ts';
 
 /** LF, CR LF, or CR alone, as spreadsheets save it for the Mac. */
 const lineEnd = /\r\n?|\n/;
 const remedy = 'Save the file as UTF-8 and try again.';
 
-/** The data is not text, or its encoding is unknown. The message names the line and the remedy. */
+/** The data is not lines of text in a known encoding. The message names the line and the remedy. */
 export class NotTextError extends Error {}
 
 /** Returns the lines without their endings. A final line end does not start another line. */
@@ -43,6 +44,10 @@ export class LineReader {
 
   /** Returns the lines that this chunk completes. @throws NotTextError */
   push(bytes: Uint8Array): string[] {
+    if (this.#rest.length > segmentBytesMax)
+      throw new NotTextError(
+        `Line ${(this.#read + 1).toLocaleString('en')} is longer than ${segmentBytesMax / 2 ** 20} MiB, the limit for one line. Split it.`,
+      );
     return this.#take(bytes, true);
   }
 

@@ -1,6 +1,7 @@
 """What results may contain, what strangers cannot do with them, and how pages show them."""
 
 import enum
+import itertools
 import math
 import os
 import pickle
@@ -51,6 +52,12 @@ def test_rows_of_a_data_frame_need_no_pandas_on_the_site(network):
     assert lull.map(lambda row: row.took.total_seconds(), frame.itertuples()) == [2.0]
     assert "\n    import " not in network.jobs[0]["code"]
     pd.testing.assert_frame_equal(lull.map(len, frame).to_pandas(), frame.assign(result=2))
+
+
+@pytest.mark.parametrize("items", [itertools.count(), range(0, 10**12, 2), iter(int, 1)])
+def test_endless_input_is_refused(network, items):
+    with pytest.raises(lull.LullError, match="at most 10,000,000 items"):
+        lull.map(abs, items)
 
 
 def test_a_generator_that_reuses_its_item_is_refused(network):

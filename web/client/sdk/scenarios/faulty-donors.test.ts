@@ -1,4 +1,5 @@
 // An item that honest donors can compute never fails, whoever else donates. Full kernels.
+import { encode, ExtData } from '@msgpack/msgpack';
 import { expect, test } from 'vitest';
 import { sized } from '../../../../e2e/harness/soak-size.ts';
 import { serviceCatalogue } from '../../../kernel/service-catalogue.ts';
@@ -212,9 +213,11 @@ test('results that cannot be decoded are errors if there is no other donor', asy
   ]);
 });
 
-test('an honest result that the reader refuses excludes no donor', async () => {
-  const [value, cause] = [10n ** 20_000n, 'over 10 000 digits'];
-  const net = await groupOf('refused', 3, (index) => ({ ms: 100, value: index === 1 ? value : 0 }));
+test('a well-formed result that the reader refuses excludes no donor', async () => {
+  const [raw, cause] = [encode(new ExtData(3, encode('1'.repeat(20_000)))), 'over 10 000 digits'];
+  const net = await groupOf('refused', 3, (index) =>
+    index === 1 ? { ms: 100, raw } : { ms: 100, value: 0 },
+  );
   await net.clock.advance(5_000);
   expect(await net.settle((await net.map(3)).results())).toMatchObject([
     { value: 0 },

@@ -18,6 +18,10 @@ const hints: readonly (readonly [kind: RegExp, name: string, hint: string])[] = 
   [/^(?:DataView|SharedArrayBuffer)$/, '', 'send its bytes as a Uint8Array'],
   [/^(?:Number|String|Boolean|BigInt)$/, '', 'make it a plain one with its valueOf()'],
 ];
+/** The time to parse a bigint grows with the square of its digits. */
+export const bigintDigitsMax = 10_000;
+export const bigintTooLong = 'a bigint of over 10 000 digits (send it as a string)';
+const bigintBound = 10n ** BigInt(bigintDigitsMax);
 /** Kinds whose content is not in their properties. */
 const supported = /^(?:.*Array|Date|Map|Set|ArrayBuffer)$/;
 
@@ -26,6 +30,8 @@ const supported = /^(?:.*Array|Date|Map|Set|ArrayBuffer)$/;
  * @param dropsClasses an instance of a class may go as its properties alone
  */
 export function unsendableKindOf(value: unknown, dropsClasses = false): string | undefined {
+  if (typeof value === 'bigint')
+    return value >= bigintBound || value <= -bigintBound ? bigintTooLong : undefined;
   if (!isObject(value))
     return typeof value === 'function' || typeof value === 'symbol'
       ? named(tagOf(value))

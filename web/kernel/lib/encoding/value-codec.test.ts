@@ -116,3 +116,10 @@ it.each([
 ])('refuses %s', (reason, value) => {
   expect(() => encodeValue(value)).toThrow(reason);
 });
+
+it('refuses to encode a bigint that no reader would decode', () => {
+  const bound = 10n ** 10_000n;
+  expect(decodeValue(encodeValue(1n - bound))).toBe(1n - bound);
+  for (const value of [bound, -bound])
+    expect(() => encodeValue({ value })).toThrow(/over 10 000 digits.* at \.value/);
+});

@@ -27,9 +27,8 @@ import { ExactDecoder, ExactEncoder, undefinedExtension } from './exact-msgpack.
 import { tagOf } from './containers.ts';
 import { arrayLengthMax, inspectValue } from './inspect-value.ts';
 import { bytesOf, hasFloat16Array, typeOfBytes, viewOn } from './overlapping-views.ts';
+import { bigintDigitsMax, bigintTooLong } from './unsendable-values.ts';
 import { flatten, unflatten, type GraphNode } from './value-graph.ts';
-
-const bigintDigitsMax = 10_000;
 
 type Decode = (bytes: Uint8Array) => unknown;
 interface DecodeContext {
@@ -91,11 +90,9 @@ codec.register({
   type: 3,
   encode: (value) => (typeof value === 'bigint' ? encodeNested(value.toString()) : null),
   decode: (data, _type, { decodeNested }) => {
-    // The time to parse a bigint grows with the square of its digits.
-    if (data.length > bigintDigitsMax)
-      throw new RangeError('a bigint of over 10 000 digits; send it as a string');
     const digits = decodeNested(data);
     if (typeof digits !== 'string') throw new TypeError('not a bigint');
+    if (digits.replace('-', '').length > bigintDigitsMax) throw new RangeError(bigintTooLong);
     return BigInt(digits);
   },
 });

@@ -5,5 +5,6 @@
 POOL_JOB_OPTIONS = tuple("compare expiresAt limits name packages priority purpose redundancy seed shared wrongMax".split())
 SCHEDULING_OPTIONS = tuple("autoRelease expiresAt failuresMax limits name priority purpose transient".split())
 TABLE_OPTIONS = tuple("decimal encoding fill header quote separator sheet skip table types".split())
+ITEMS_LIMIT = 10000000, "A job may have at most 10,000,000 items. For endless input, use the imap of a lull.Pool."
 TABLE_LIMIT = 67108864, "A table must be at most 64 MiB. For a larger file, use its lines as items and split each line in your code."
 WORKBOOK_LIMIT = 2147483648, "A workbook must be at most 2048 MiB. Save the sheet as CSV."

@@ -3,12 +3,14 @@
 from __future__ import annotations
 
 import contextlib
+import itertools
+import operator
 import pathlib
 from collections.abc import Iterable, Sized
 from typing import Any
 
 from lull._base.errors import LullError
-from lull._options.generated import TABLE_LIMIT, WORKBOOK_LIMIT
+from lull._options.generated import ITEMS_LIMIT, TABLE_LIMIT, WORKBOOK_LIMIT
 from lull._values.encoder import Encoder
 from lull._values.registry import UnsupportedValue
 
@@ -71,11 +73,19 @@ def _collect(rows: Iterable[Any]) -> list[Any]:
 
     A plain loop would use each item before that change, but a job collects all items first.
     """
+    items, marks, fingerprints = list[Any](), dict[int, object](), _Fingerprints({})
+    count_max, message = ITEMS_LIMIT
+    if operator.length_hint(rows) > count_max or type(rows) in (itertools.count, itertools.cycle):
+        raise LullError(message, "too-large")
     if isinstance(rows, Sized):
         return list(rows)
-    fingerprints = _Fingerprints({})
-    yielded = [(item, fingerprints.of(item)) for item in rows]
-    for index, (item, fingerprint) in enumerate(yielded):
-        if fingerprints.of(item) != fingerprint:
+    for item in itertools.islice(rows, count_max + 1):
+        if type(item) not in (int, float, str):
+            marks[len(items)] = fingerprints.of(item)
+        items.append(item)
+    if len(items) > count_max:
+        raise LullError(message, "too-large")
+    for index, mark in marks.items():
+        if fingerprints.of(items[index]) != mark:
             raise LullError(f"items[{index}] was modified after it was yielded. Yield a copy.")
-    return [item for item, _ in yielded]
+    return items
