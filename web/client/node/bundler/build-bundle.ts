@@ -20,6 +20,7 @@ import { certainRefusal } from './refused-uses.ts';
 import { runBundler, type BundlerSettings } from './run-bundler.ts';
 import { sourceEditsPlugin } from './source-edits.ts';
 import { parse } from './syntax.ts';
+import { UnusedData } from './unused-data.ts';
 import { ownExportsName, trialLoad, type FileReader } from './trial-load.ts';
 
 export interface BundledModule {
@@ -87,8 +88,10 @@ export async function buildBundle(
     resolveId: (source) => (source === 'virtual:job-files' ? '\0lull:files' : undefined),
     load: (id) => modules.get(id)?.(),
   };
+  const unused = new UnusedData(entry);
   const plugins: Plugin[] = [
     sources,
+    unused.plugin,
     assignedGlobalsPlugin(),
     polyfillPlugin,
     packageDefaultsPlugin,
@@ -109,6 +112,8 @@ export async function buildBundle(
     sizes.set(path, (await stat(asset)).size);
   }
 
+  const isPruned = unused.finalize();
+  if (unused.refusal !== undefined) throw badInput(unused.refusal);
   const shims = collector ? globalShimsFor(allCode) : [];
   if (Object.keys(assets).length > 0) shims.push('fetch.ts');
   if (collector?.scripts.length) shims.push('fetch.ts', 'worker.ts');
@@ -126,7 +131,8 @@ export async function buildBundle(
   if (prelude.length > 0 || options.spreadsItems || exportName !== undefined) {
     modules.set(jobId, () => jobModule(entry, prelude, options));
     chunk = await bundle(jobId);
-  } else if (imports.isEmpty && !options.mustChange) return undefined;
+  } else if (isPruned) chunk = await bundle(entry);
+  else if (imports.isEmpty && !options.mustChange) return undefined;
 
   let { code } = chunk;
   if (collector && Buffer.byteLength(code) > inlineBytesMax) {

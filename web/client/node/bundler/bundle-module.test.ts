@@ -70,6 +70,37 @@ test('files, packages and TypeScript become one module, and stack traces map to 
   );
 });
 
+test.each([
+  ["import c from './all.json'; export default (key) => c[key];", 'text'],
+  ["import c from './all.json'; export default () => [c.zero, c.list.at(0)];", [-0, 'first']],
+  ["import c from './methods.mjs'; export default () => c.read();", 'text'],
+  ["import c from './methods.mjs'; export default () => c.read() && Object.values(c)[0];", 'text'],
+  ["import { read } from './inner.mjs'; export default read;", 'text'],
+  ["import * as c from './functions.mjs'; export default (key) => c[key]();", 'text'],
+  ["export default async (key) => (await import('./inner.mjs'))[key];", 'text'],
+  ["const c = require('./self.cjs'); module.exports = () => c.read();", 'text'],
+])('data that the code may read stays in the bundle: %s', async (text, expected) => {
+  await write('all.json', '{ "a": "text", "zero": -0, "list": ["first"] }');
+  await write('methods.mjs', "export default { a: 'text', read() { return this.a; } };");
+  await write('inner.mjs', "export const a = 'text', read = () => a;");
+  await write('functions.mjs', "export const a = () => 'text', limit = 3;");
+  await write('self.cjs', "module.exports = { a: 'text', read: () => module.exports.a };");
+  const { code } = await sent(text.includes('require') ? 'reads.cjs' : 'reads.mjs', text);
+  expect(await (await defaultOf(code))('a')).toEqual(expected);
+});
+
+test('a computed name is refused if it could reach text that no code names', async () => {
+  await write('keys.mjs', "export const beta = 3, token = 'secret';");
+  const lookUp = 'export default (name) => config[name];';
+  await expect(sent('any.mjs', `import * as config from './keys.mjs'; ${lookUp}`)).rejects.toThrow(
+    "import { a, b } from './keys.mjs'; const config = { a, b };",
+  );
+  const named = `import { beta } from './keys.mjs'; const config = { beta }; ${lookUp}`;
+  const { code } = await sent('named.mjs', named);
+  expect(code).not.toContain('secret');
+  expect((await defaultOf(code))('beta')).toBe(3);
+});
+
 test('a package that generates code only for some items is named by those', async () => {
   const run = await defaultOf((await sent('late.mjs', "export { default } from 'late';")).code);
   expect(run(0)).toBe(true);
