@@ -14,6 +14,9 @@ import { formatTableSummary, parseTableInput, readTableBytes } from './table-inp
 /** A string, or a file that is named by the whole argument. */
 type Argument = string | File;
 
+/** Whether the command uses the argument at `index`, of an item that has `count`. */
+export type ArgumentTest = (index: number, count: number) => boolean;
+
 /**
  * Items as they were read. Lines of JSON are parsed later, once it is known which encoding the site
  * supports.
@@ -48,7 +51,7 @@ export interface ItemSource {
 
 /**
  * `stdin` is read for '-'. `report` receives a summary of how a table was parsed, and `warn` what
- * was skipped or left as text.
+ * was skipped or left as text. An argument that names a file stays a string unless it `isUsed`.
  */
 export async function openItemSource(
   input: InputSpec,
@@ -56,6 +59,7 @@ export async function openItemSource(
   files: InputFiles,
   report: (message: string) => void,
   warn = report,
+  isUsed: ArgumentTest = () => true,
 ): Promise<ItemSource> {
   if ('range' in input)
     return { ...singleBatch({ range: input.range }), itemAt: (index) => input.range[0] + index };
@@ -79,7 +83,7 @@ export async function openItemSource(
   if ('lists' in input) {
     const lists = await Promise.all(input.lists.map((list) => readArgumentList(list, stdin)));
     const combined = combinations(zipLinked(lists, input.lists));
-    const items = await argumentsIn(combined, files, input.colsep);
+    const items = await argumentsIn(combined, files, input.colsep, isUsed);
     const names = combined.map((words) => words.join(' '));
     return { ...singleBatch({ items }, names), itemAt: (index) => items[index] };
   }
@@ -101,6 +105,7 @@ export async function openItemSource(
         taken.map((line) => [line]),
         files,
         input.colsep,
+        isUsed,
       );
       for (const item of items) allItems.push(item);
       return { inputs: { items }, isEmpty, last };
@@ -178,21 +183,31 @@ const splitColumns = (text: string, colsep: RegExp): string[] =>
     .map((column: string | undefined) => (column ?? '').replaceAll(/^[\t-\r ]+|[\t-\r ]+$/g, ''));
 
 /**
- * An argument that names a file is that file. If an item can have several arguments, they are keyed
+ * A used argument that names a file is that file. If an item can have several arguments, they are keyed
  * 1, 2 and so on.
  */
-async function argumentsIn(rows: Rows, files: InputFiles, colsep: RegExp | undefined) {
+async function argumentsIn(
+  rows: Rows,
+  files: InputFiles,
+  colsep: RegExp | undefined,
+  isUsed: ArgumentTest,
+) {
   const cache = new Map<string, Argument>();
   const argumentOf = async (word: string) =>
     (await statOf(word))?.isDirectory() === false ? files.add(word, true) : word;
   const items: (Argument | Record<string, Argument>)[] = [];
   for (const row of rows) {
     const words = colsep ? row.flatMap((text) => splitColumns(text, colsep)) : row;
-    for (const word of words) if (!cache.has(word)) cache.set(word, await argumentOf(word));
+    const values: Argument[] = [];
+    for (const [at, word] of words.entries()) {
+      const isRead = isUsed(at, words.length);
+      if (isRead && !cache.has(word)) cache.set(word, await argumentOf(word));
+      values.push(isRead ? cache.get(word)! : word);
+    }
     items.push(
       words.length === 1 && !colsep
-        ? cache.get(words[0]!)!
-        : Object.fromEntries(words.map((word, i) => [String(i + 1), cache.get(word)!])),
+        ? values[0]!
+        : Object.fromEntries(values.map((value, i) => [String(i + 1), value])),
     );
   }
   return items;

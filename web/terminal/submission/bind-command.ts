@@ -5,6 +5,7 @@ import { itemsError, sampleRow } from '../../data/values/wasi/command-line-check
 import {
   CommandLineError,
   parseCommandLine,
+  placeholdersIn,
   withAllArguments,
   type CommandLine,
 } from '../../data/values/wasi/command-line-parser.ts';
@@ -12,7 +13,7 @@ import { resolvePlaceholder } from '../../data/values/wasi/placeholders.ts';
 import { UsageError } from '../commands/definition.ts';
 import type { SubmitCommand } from '../commands/submit.ts';
 import { refuseMisreadName } from '../input/input-files.ts';
-import type { RawInputs } from '../input/item-source.ts';
+import type { ArgumentTest, RawInputs } from '../input/item-source.ts';
 
 /** A path in single quotes with a replacement string, as opposed to a script or a pattern. */
 const quotedPlaceholder = /(?<=\s)'(?:[\w./=-]*\{(?:#|\d?[./]{1,2})?\}|\{\d\})[\w./-]*'(?=\s|$)/;
@@ -42,6 +43,17 @@ export async function bindCommand(
       '--resume writes all output again, so ">>" would repeat it. Put ">" after the whole command, or add --out <folder>.',
     );
   return bound;
+}
+
+/** Tells which of an item's arguments the command uses, and so whose files the user has chosen. */
+export function argumentsUsedBy(code: string): ArgumentTest {
+  const line = parseCommandLine(code);
+  // Position 0 stands for all arguments.
+  const positions = placeholdersIn(line)
+    .filter(({ column }) => column !== '#')
+    .map(({ column }) => Number((column ?? '').replace(/[./]+$/, '')));
+  return (index, count) =>
+    !line.takesItem || positions.some((at) => at === 0 || at === index + 1 || at === index - count);
 }
 
 /** Donors get a file without its folder, so `{//}` is right only as the start of a path. */

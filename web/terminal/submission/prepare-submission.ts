@@ -12,7 +12,7 @@ import { UsageError } from '../commands/definition.ts';
 import type { SubmitCommand } from '../commands/submit.ts';
 import type { InputFiles } from '../input/input-files.ts';
 import { batchIntervalMs } from '../input/line-batcher.ts';
-import { bindCommand } from './bind-command.ts';
+import { argumentsUsedBy, bindCommand } from './bind-command.ts';
 import { LocalPython, type Workspace } from './local-python.ts';
 import { guardDeclaration } from './python-outputs.ts';
 import { loadModule, loadProgram, type JobProgram } from './load-program.ts';
@@ -78,6 +78,7 @@ export async function prepareSubmission(
     files,
     command.quiet ? () => undefined : warn,
     warn,
+    command.kind === 'run' ? argumentsUsedBy(program.code) : undefined,
   );
   const first = await source.take(sleep(batchIntervalMs(0), undefined, { ref: false }));
   const code =
