@@ -1,5 +1,6 @@
 """Runs on Windows, beside windows_cases.py. Pools and lull.map must agree with a plain loop."""
 
+import functools
 import glob
 import os
 import pathlib
@@ -50,7 +51,8 @@ files = {"shared": ["data", ON_OTHER_DRIVE], "outputs": ["out"]}
 names = [*glob.glob("data/*.txt"), HOME / "data/a.txt", ON_OTHER_DRIVE]
 check_rules(map)
 check_rules(lambda function, items: lull.map(function, items, **files))
-check_like_loop(lull.map, pathlib.Path.read_text, [HOME / "data/a.txt"])
+sharing_map = functools.partial(lull.map, shared=["data"])
+check_like_loop(sharing_map, pathlib.Path.read_text, [HOME / "data/a.txt"])
 with lull.Pool(**files, resume="progress") as pool:
     check_rules(pool.map)
 with lull.Pool(**files) as pool:

@@ -70,7 +70,7 @@ def test_an_output_keeps_a_date_that_was_copied_or_set(open_gateway, main):
         touch("b"),
         f"{touch('c')}, open('out/c', 'w').close()",
     ]
-    with lull.Pool(shared=["data"], outputs=["out"]) as pool:
+    with lull.Pool(shared=["data", "run.ini"], outputs=["out"]) as pool:
         pool.map(main.run, sources, chunksize=1)
         pool.apply(shutil.copy2, [pathlib.Path("run.ini"), "out/d"])
     a, b, c, d = (os.path.getmtime(f"out/{name}") for name in "abcd")

@@ -56,7 +56,7 @@ def test_a_pool_sends_paths_and_reports_what_is_not_shared(open_gateway, call_fr
         print("\xe9")
         return isinstance(path, pathlib.WindowsPath), str(path), path.read_text(), path.parent
 
-    with lull.Pool(shared=["data/a.txt"]) as pool:
+    with lull.Pool(shared=["data/a.txt", "data/Sub"]) as pool:
         answer = pool.apply(describe, [pathlib.Path("data/Sub/c.txt")])
         assert answer == (True, "data\\Sub\\c.txt", "c", pathlib.Path("data/Sub"))
         with pytest.raises(lull.LullError, match=r"data/B\.TXT, which exists here but not on"):

@@ -321,7 +321,7 @@ def test_a_path_from_a_donor_does_not_send_its_file(manual, tmp_path):
     given.write_text("my samples")
     graph = dask.delayed(print)(dask.delayed(list.copy)([given])[0:2])
     with concurrent.futures.ThreadPoolExecutor() as background:
-        done = background.submit(graph.compute, scheduler="lull")
+        done = background.submit(graph.compute, scheduler="lull", shared=[given])
         job = sent(manual, 1)
         manual.deliver(job, encoded(0, [secret, given]))
         manual.deliver(sent(manual, 2), {"index": 1})

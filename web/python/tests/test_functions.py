@@ -382,15 +382,18 @@ def test_import_module_with_a_literal_name(network, script):
     assert_like_loop(main.fn, [2])
 
 
-def test_a_module_recreates_what_cannot_be_pickled(network, script):
+def test_a_shared_module_recreates_what_cannot_be_pickled(network, script):
     module = """
         import sqlite3
         db, K = sqlite3.connect(":memory:"), 1
         def fn(x): return db.execute("select ? * ?", (x, K)).fetchone()
     """
     main = script("import store\nstore.K = 5", {"store.py": module})
+    with pytest.raises(lull.ItemError, match="add store.py to shared="):
+        lull.map(main.store.fn, [2])
+    assert ":memory:" not in network.jobs[0]["code"]
     with pytest.warns(lull.LullWarning, match="store.db cannot be sent"):
-        assert_like_loop(main.store.fn, [2])
+        assert lull.map(main.store.fn, [2], shared=["store.py"]) == [(10,)]
     main.store.db.close()
 
 
@@ -413,10 +416,9 @@ def test_the_task_args_and_files(network, script):
         """
         import lull
         async def fn(file, task): return task.index, task.args, lull.File("b", file.text() * 2)
-    """,
-        {"a.txt": "a"},
+    """
     )
-    [(index, args, file)] = lull.map(main.fn, [pathlib.Path("a.txt")], args=(2.0, {1: 10**18}))
+    [(index, args, file)] = lull.map(main.fn, [lull.File("a.txt", "a")], args=(2.0, {1: 10**18}))
     assert repr((index, args, file.text())) == repr((0, (2.0, {1: 10**18}), "aa"))
 
 
@@ -445,18 +447,19 @@ def test_a_path_is_the_same_path_with_its_file(network, script):
     """
     main = script(source, {"x/s.fa": "one", "y/s.fa": "two"})
     paths = [pathlib.Path(name) for name in ("x/s.fa", "y/s.fa", "x/s.fa", "y/../x/s.fa")]
-    assert_like_loop(main.fn, [*paths, paths[0].absolute()])
+    paths.append(paths[0].absolute())
+    assert lull.map(main.fn, paths, shared=["x", "y"]) == [main.fn(path) for path in paths]
     assert_like_loop(repr, [pathlib.PurePosixPath("x/s.fa"), pathlib.Path("missing")])
 
 
 def test_files_of_items_are_removed_and_those_of_args_stay(network, script):
     source = """
         import lull, os
-        def fn(p, task): return sorted(os.listdir("d")), p.size, isinstance(p, lull.File)
+        def fn(p, task): return sorted(os.listdir(p.parent)), p.size, isinstance(p, lull.File)
     """
     main = script(source, {"d/a": "1", "d/b": "22", "d/c": ""})
-    a, b, c = sorted(pathlib.Path("d").iterdir())
-    results = lull.map(main.fn, [a, c, b], args=c, strict=False)
+    a, b, c = sorted(pathlib.Path("d").absolute().iterdir())
+    results = lull.map(main.fn, [a, c, b], args=c, shared=["d"], strict=False)
     assert results == [(["a", "c"], 1, True), (["c"], 0, True), (["b", "c"], 2, True)]
 
 

@@ -63,7 +63,7 @@ def decode(tree: Tree) -> Any:
 
 def outcome(tree: Tree) -> Any:
     line = {"value": {ENCODED_VALUE: pack(tree)}}
-    return OutcomeDecoder(BUNDLE, {}, None).outcome("", line, "call", None)[2:]
+    return OutcomeDecoder(BUNDLE, None).outcome("", line, "call", None)[2:]
 
 
 def tags_in(tree: Tree) -> set[Any]:

@@ -28,12 +28,14 @@ def test_files_may_be_as_large_as_the_memory_allows(script: Callable[..., Module
     paths = [pathlib.Path(name) for name in ("small", "large", "medium")]
     for path, size in zip(paths, (9, 17 * 2**20, 5000)):
         path.write_bytes(os.urandom(size))
-    with lull.Executor() as pool:
+    # Donors do not find a file by its absolute path, so each item brings its own.
+    paths = [path.absolute() for path in paths]
+    with lull.Executor(shared=paths) as pool:
         assert list(pool.map(digest, paths)) == list(map(digest, paths))
     refusal = pytest.raises(lull.LullError, match="limit for one item is 16 MiB")
-    with lull.Executor(limits={"memoryMiB": 64}) as pool, refusal:
+    with lull.Executor(limits={"memoryMiB": 64}, shared=paths) as pool, refusal:
         pool.submit(digest, paths[1]).result()
-    assert lull.map(digest, paths[::2]) == list(map(digest, paths[::2]))
+    assert lull.map(digest, paths[::2], shared=paths[::2]) == list(map(digest, paths[::2]))
 
 
 def test_a_pool_reads_a_packed_folder(

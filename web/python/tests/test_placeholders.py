@@ -81,7 +81,7 @@ def test_a_module_recreates_only_the_parts_that_its_import_made(network, script)
     source = "import lull, m\nm.params.update(scale=5, rows=iter([]), pool=lull.Pool())"
     with pytest.warns(lull.LullWarning, match="cannot be sent"):
         value, error = lull.map(
-            script(source, {"m.py": module}).m.fn, [2, 0], return_exceptions=True
+            script(source, {"m.py": module}).m.fn, [2, 0], return_exceptions=True, shared=["m.py"]
         )
     assert value == 10 and "params['rows'] was not sent" in str(error)
 

@@ -36,7 +36,7 @@ class _Difference(enum.Enum):
     """
 
     NOT_SHARED = (
-        "looked for {}, which exists here but not on donors. If it needs it, use shared=, "
+        'looked for {0}, which exists here but not on donors. If it needs it, use shared=["{0}"], '
         "or outputs= to write there."
     )
     OUTPUT_NOT_SHARED = (

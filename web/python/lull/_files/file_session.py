@@ -29,15 +29,17 @@ class FileSession:
         if self.rules.needs_layout and self.workspace.files:
             print(f"lull: {self.workspace.describe()}", file=sys.stderr)
 
-    def covers(self, path: pathlib.Path) -> bool:
-        """Whether `path` is within `outputs=` or, if the job arranges folders, within `shared=`.
+    def attaches(self, path: pathlib.Path) -> bool:
+        """Whether a `Path` in the input brings a copy of its file.
 
-        If a call gets such a path as an argument, Lull must not attach a copy of the file, because
-        changes to it would then go unnoticed.
+        Only a shared file does, and only if donors would not find it at that path, as with an
+        absolute path when folders are not mirrored.
         """
         workspace = self.workspace
-        is_shared = self.rules.needs_layout and workspace.would_include(os.path.abspath(path))
-        return is_shared or workspace.is_output(workspace.resolve(path))
+        if path.as_posix() in workspace.files or not workspace.shares(path):
+            return False
+        is_placed = self.rules.needs_layout and workspace.would_include(os.path.abspath(path))
+        return path.is_file() and not (is_placed or workspace.is_output(workspace.resolve(path)))
 
     def begin_stage(self) -> None:
         """Starts a new stage: the calls that a pool gets after all its earlier calls have finished.

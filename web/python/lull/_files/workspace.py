@@ -57,6 +57,7 @@ class Workspace:
         """The names of the shared files whose path on donors is within `outputs=`."""
         tops = (*self._places.values(), *self._unresolved_outputs)
         self._folders = list(dict.fromkeys(folder for top in tops for folder in _folders_of(top)))
+        self._sources = {self.resolve(one) for one in self._roots.values() if type(one) is str}
         self._real_roots = roots = [self.resolve(top) for top in self._places.values()]
         self._named_links = links_along(tops, self.cwd) if self.rules.mirrors else {}
         self.links = {**self._named_links, **self._nearby_links()} if self.rules.mirrors else {}
@@ -86,6 +87,15 @@ class Workspace:
 
     def resolve(self, path: str | os.PathLike[str]) -> str:
         return os.path.realpath(os.path.join(self.cwd, path))
+
+    def shares(self, path: str | os.PathLike[str]) -> bool:
+        """Whether the user has chosen, with `shared=`, that donors may read the file at `path`."""
+        real = self.resolve(path)
+        while real not in self._sources:
+            real, name = os.path.split(real)
+            if name[:1] in ("", ".") or name == JOURNAL_FOLDER:
+                return False
+        return True
 
     def is_output(self, path: str) -> bool:
         return any(is_within(path, top) for top in self.outputs)

@@ -10,6 +10,7 @@ from typing import Any
 
 from lull._base.errors import LullError
 from lull._base.secrets import Sensitive, load_secret, save_secret
+from lull._front_ends.mapping import without_files
 from lull._jobs.submit import with_uploads
 from lull._transport.gateway import Gateway, current_gateway
 from lull._transport.typed_json import dump_fields, load_typed, to_typed
@@ -47,7 +48,7 @@ class App:
 
         Raises `LullError` if the app throws an exception or cannot be reached.
         """
-        body = json.dumps(to_typed(value, "The call")).encode()
+        body = json.dumps(to_typed(without_files(value), "The call")).encode()
         with self._gateway.open("POST", self._call_path(), body) as response:
             return load_typed(response.read())
 

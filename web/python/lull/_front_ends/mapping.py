@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import base64
 import datetime
+import os
 import re
 import zlib
 from typing import Any
@@ -32,7 +33,7 @@ def submit_function(function: Any, inputs: Inputs, options: Options, is_detached
         options.args,
         session.wheel_names,
         options.seed is not None,
-        session.files if options.files.needs_layout else None,
+        session.files,
         options.resume is not None,
     )
     if options.files.is_strict:
@@ -102,8 +103,20 @@ def _as_arguments(item: Any, command: str = "") -> Any:
     Otherwise Lull's JavaScript code would convert them, and would write 2.0 as "2".
     """
     if isinstance(item, dict):
-        return {k: _as_arguments(v) if _uses_column(command, k) else v for k, v in item.items()}
+        return {
+            k: _as_arguments(v) if _uses_column(command, k) else without_files(v)
+            for k, v in item.items()
+        }
     return str(item) if isinstance(item, (float, datetime.date)) else item
+
+
+def without_files(value: Any) -> Any:
+    """Converts paths to text, because they would otherwise bring their files."""
+    if isinstance(value, dict):
+        return {key: without_files(part) for key, part in value.items()}
+    if isinstance(value, (list, tuple, set, frozenset)):
+        return (tuple if isinstance(value, (list, tuple)) else frozenset)(map(without_files, value))
+    return os.fspath(value) if isinstance(value, os.PathLike) else value
 
 
 def _exact_dates(value: Any) -> Any:

@@ -117,7 +117,7 @@ class Request:
         found = StableFingerprint(
             tuple(call),
             bundle.variables.scratch,
-            sends_file=session.may_send_file,
+            sends_file=session.files.attaches,
             reads_iterators=is_local,
         )
         if saved.former:
@@ -159,7 +159,7 @@ class Request:
                 seeds,
                 self._flagged(states[:_GENERATORS_NAMED_MAX]),
                 self._encoder.splitter.cut(pack(capture.changes), _SHARED_BYTES_MIN),
-                OutcomeDecoder(bundle, session.received_paths, session.trusts_donors),
+                OutcomeDecoder(bundle, session.trusts_donors),
                 code_version(bundle, capture, {}, session.options.is_local)
                 if self._receiver.saved
                 else None,

@@ -95,8 +95,5 @@ class PatchPickler(JobPickler):
             self.visited.add(id(value))
         return super().persistent_id(value)
 
-    def _dynamic_modules(self, items: list[Any]) -> list[Any]:
-        return []
-
-    def _dynamic_globals(self, items: list[Any]) -> list[Any]:
+    def _looked_up(self, items: list[Any]) -> list[Any]:
         return []

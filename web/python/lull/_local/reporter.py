@@ -112,6 +112,7 @@ class Reporter:
             line = line.replace(general, local)
         if self._is_launched:
             line = _ADVICE_WITHOUT_FLAG.sub("", line)
+            line = re.sub(r'shared=\[(".*?")\]', r"--shared \1", line)
             for option, flag in _FLAGS.items():
                 line = line.replace(option, flag)
         return line + self.seed_remedy * ("random generator" in line)

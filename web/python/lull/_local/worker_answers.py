@@ -95,7 +95,7 @@ class AnswerJudge:
             n: one for n, one in zip(precondition.numbers, state.definitions) if n is not None
         }
         known: Any = types.SimpleNamespace(objects=objects, file_aliases=precondition.file_aliases)
-        decoder = OutcomeDecoder(known, {}, (lambda: True) if answer.may_unpickle else None)
+        decoder = OutcomeDecoder(known, (lambda: True) if answer.may_unpickle else None)
         rows = len(part.rows) if part.is_chunk else None
         outcome = decoder.outcome("", answer.line, part.invocation().name, rows)
         if outcome.error is not None:

@@ -38,6 +38,7 @@ def encode_order(
     linecache.cache.update(order.cells)
     session = Session(order.options, current_gateway())
     session.wheel_names, session.local_limits = order.wheel_names, LocalLimits(can_fork=True)
+    session.is_for_donors = True
     moment, splitter = Moment(1, is_map=False), ItemSplitter()
     moment.mapped_generators = {id(one): one for one in code.roots.values() if is_generator(one)}
     bundle, items, size = None, list[tuple[SplitItem, Precondition]](), 0

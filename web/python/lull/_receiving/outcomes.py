@@ -4,10 +4,9 @@ from __future__ import annotations
 
 import abc
 import errno
-import pathlib
 import re
 import sys
-from typing import Any, Callable
+from typing import Any
 
 from lull._base.errors import (
     UNPICKLE_REMEDY,
@@ -20,7 +19,6 @@ from lull._base.errors import (
 from lull._protocol.effects import has_only
 from lull._protocol.report import RAISED, Report, parse_report
 from lull._receiving.result_decoder import Outcome, ResultDecoder
-from lull._shipping.bundle import Bundle
 from lull._values.instances import class_kind, find_class, new_instance, receive_attribute
 from lull._values.registry import require_type
 from lull._values.shapes import exact_str
@@ -52,17 +50,6 @@ class OutcomeDecoder(ResultDecoder):
     If the value could only be approximated, the call fails.
     """
 
-    def __init__(
-        self,
-        bundle: Bundle,
-        paths: dict[int, pathlib.PurePath],
-        trusts_donors: Callable[[], bool] | None,
-    ) -> None:
-        super().__init__(bundle, trusts_donors)
-        # Each path object in a result is added here, so that a donor cannot get a file sent to it
-        # later by naming that file.
-        self._paths = paths
-
     def outcome(self, job: str, line: dict[str, Any], name: str, chunk_size: int | None) -> Outcome:
         try:
             outcome = super().outcome(job, line, name, chunk_size)
@@ -90,8 +77,6 @@ class OutcomeDecoder(ResultDecoder):
                 f"{module}.{qualname} is not one of the classes that results may have. "
                 f"Define it outside the function, or return plain values. {UNPICKLE_REMEDY}"
             )
-        if tag == "path":
-            self._paths[id(value)] = value
         return value
 
     def _item_error(self, index: int, error: dict[str, Any], name: str) -> Exception:

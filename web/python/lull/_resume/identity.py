@@ -145,7 +145,7 @@ def code_version(
         [job.numbers.get(id(one)) for one in capture.definitions],
         frozenset(job.namespaces.default_generators),
         variables,
-        variables.intersection(words_in([job.text_of(one) for one in functions])),
+        variables.intersection(words_in(" ".join(map(job.text_of, functions)))),
         obstacle,
     )
 

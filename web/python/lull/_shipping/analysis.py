@@ -12,12 +12,13 @@ from collections.abc import Iterable, Iterator
 from typing import Any
 
 from lull._shipping.definition import parse_if_valid
+from lull._shipping.lookups import builds_text, template_of
 from lull._shipping.source import nested_code
-from lull._values.instances import content_of, has_type
 
 _GLOBAL_READS = {"LOAD_GLOBAL", "LOAD_NAME", "DELETE_GLOBAL", "LOAD_FROM_DICT_OR_GLOBALS"}
 _BINARY_FORMATS = {"Struct", "calcsize", "iter_unpack", "pack", "unpack", "unpack_from"}
 _BRANCHES = (ast.BoolOp, ast.If, ast.IfExp, ast.Try)
+_LISTING = re.compile(r"(?:\w+\.)?(?:vars|dir|getmembers)\(([\w.]+)|([\w.]+)\.__dict__")
 _FILE_TIMES = {"st_mtime", "st_mtime_ns", "st_ctime", "getmtime", "getctime"}
 
 
@@ -28,19 +29,8 @@ def global_names(code: types.CodeType) -> list[str]:
     return [name for name in names if name.isidentifier()]
 
 
-def words_in(value: Any) -> set[str]:
-    """Returns the words in a string, or in all the strings inside nested built-in containers."""
-    words: set[str] = set()
-    pending, seen = [value], set()
-    while pending:
-        value = pending.pop()
-        if has_type(value, str):
-            words.update(re.findall(r"\w+", value))
-        elif has_type(value, (list, tuple, set, dict)) and id(value) not in seen:
-            seen.add(id(value))
-            content = content_of(value)
-            pending += [*content, *content.values()] if isinstance(content, dict) else content
-    return words
+def words_in(text: str) -> set[str]:
+    return set(re.findall(r"\w+", text))
 
 
 def called_in_formulas(usage: Usage, values: Iterable[Any]) -> list[str]:
@@ -64,6 +54,12 @@ def imported_modules(source: str | bytes) -> set[str]:
     return {module.partition(".")[0] for module in Usage(parse_if_valid(source), None).imports}
 
 
+def _may_list(node: Any) -> bool:
+    if isinstance(node, ast.Call):
+        return callee_of(node) in ("vars", "dir", "getmembers")
+    return isinstance(node, ast.Attribute) and node.attr in ("__dict__", "items", "values", "copy")
+
+
 def callee_of(call: ast.Call) -> str:
     return getattr(call.func, "attr", getattr(call.func, "id", ""))
 
@@ -81,6 +77,9 @@ class Usage:
         self.has_error_number = self.has_native_long = self.computes_import = False
         self.has_branches = any(isinstance(node, _BRANCHES) for node in ast.walk(tree))
         self.strings: set[str] = set()
+        self.templates: set[str] = set()
+        self.listed: set[str] = set()
+        """The expressions whose attributes the code goes through, as in `vars(config).items()`."""
         self._package = package
         pending = [(tree, False)]
         while pending:
@@ -88,6 +87,7 @@ class Usage:
             test = ast.walk(node.test) if isinstance(node, ast.If) else ()
             guard = [getattr(one, "attr", getattr(one, "id", "")) for one in test]
             optional = optional or isinstance(node, ast.Try) or "TYPE_CHECKING" in guard
+            self._add_listings(node)
             pending += [(child, optional) for child in self._visit(node, optional)]
 
     def obstacles(self, mirrors_folders: bool) -> Iterator[str]:
@@ -101,8 +101,19 @@ class Usage:
         if self.has_error_number:
             yield "uses error numbers, which differ on donors. Use subclasses of OSError instead"
 
+    def _add_listings(self, node: Any) -> None:
+        if not isinstance(node, (ast.Subscript, ast.Compare, ast.Attribute)):
+            for text in (ast.unparse(one) for one in ast.iter_child_nodes(node) if _may_list(one)):
+                if found := _LISTING.match(text):
+                    self.listed.add(found[1] or found[2])
+
     def _visit(self, node: ast.AST, optional: bool) -> Iterator[ast.AST]:
         """Records what a syntax node uses, and yields the children that remain to be visited."""
+        if isinstance(node, ast.Expr) and isinstance(node.value, ast.Constant):
+            # A docstring uses nothing that it mentions.
+            return
+        if builds_text(node):
+            self.templates.update(re.findall(r"^[\w*]*\*[\w*]*$", template_of(node)))
         if isinstance(node, (ast.Name, ast.Attribute)):
             path: list[str] = []
             while isinstance(node, ast.Attribute):
@@ -112,6 +123,7 @@ class Usage:
             if isinstance(node, ast.Name):
                 self.chains[(node.id, *path)] = None
             else:
+                self.chains[("", *path)] = None
                 yield node
             return
         if isinstance(node, (ast.Import, ast.ImportFrom)):
@@ -132,8 +144,7 @@ class Usage:
         if name in _BINARY_FORMATS and node.args and isinstance(node.args[0], ast.Constant):
             self.has_native_long |= bool(re.match(r"[^<>=!]*[lL]", texts[0]))
         if name == "import_module" and len(arguments) == 1 and texts and texts[0][:1] != ".":
-            # Any attribute of the module may be needed, as with `from module import *`.
-            self._add_import(ast.ImportFrom(texts[0], [ast.alias("*")], 0), optional)
+            self._add_import(ast.ImportFrom(texts[0], [ast.alias("")], 0), optional)
         elif name in ("import_module", "__import__"):
             self.computes_import = True
 

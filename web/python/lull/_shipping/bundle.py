@@ -24,6 +24,7 @@ from lull._shipping.map_seeds import MapSeeds
 from lull._shipping.ordering import Variable
 from lull._shipping.pickler import JobPickler
 from lull._shipping.preloads import preload_declaration
+from lull._shipping.source import without_comments
 from lull._shipping.steps import Step
 from lull._values.registry import UnsupportedValue
 
@@ -70,13 +71,16 @@ class Bundle:
         files: FileSession | None = None,
         is_stable: bool = False,
         is_passive: bool = False,
+        is_for_donors: bool = True,
     ) -> None:
         self._has_own_wheels = bool(wheels)
-        # A path that belongs to `shared=` or `outputs=` may have to be sent without its file.
-        self.may_send_file = lambda path: not (files and files.covers(path))
+        self.may_send_file = lambda path: bool(files and files.attaches(path))
         self.filters = export_filters()
         self._interpreter = interpreter_settings()
-        self.job = job = JobPickler(wheels, is_stable, is_passive)
+        is_shared = files.workspace.shares if files else lambda _: False
+        self.job = job = JobPickler(
+            wheels, is_stable, is_passive, is_shared if is_for_donors else None
+        )
         self._library_settings = LibrarySettings(job)
         self.variables = SentVariables(job)
         job.namespaces.mirrors_folders = files is not None and files.rules.mirrors
@@ -104,7 +108,7 @@ class Bundle:
         self.file_aliases = job.file_aliases
         self.code = self._module(job, function)
         if function and "logging" in job.requirements.modules:
-            self.code += logging_code(False, files is not None)
+            self.code += logging_code(False, bool(files and files.rules.needs_layout))
         self.libraries = job.requirements.libraries
         if isinstance(function, str):
             names = imported_modules(function)
@@ -114,7 +118,7 @@ class Bundle:
     @property
     def obstacle(self) -> str:
         """A sentence about why no call of this code can be trusted on donors, or ""."""
-        return next(iter([*self.job.obstacles, *self._library_settings.obstacles()]), "")
+        return next(iter([*self.job.namespaces.obstacles, *self._library_settings.obstacles()]), "")
 
     def refuse_obstacle(self) -> None:
         if self.obstacle:
@@ -201,7 +205,9 @@ class Bundle:
             state = f'data="""\n{base64.encodebytes(data).decode()}"""'
         if job.first_lines:
             state += f", lines={job.first_lines}"
-        sources = "".join(f'"""\n{_escaped(source)}\n""",\n' for source in job.sources)
+        sources = "".join(
+            f'"""\n{_escaped(without_comments(source))}\n""",\n' for source in job.sources
+        )
         load = f'__import__("lull_worker").load([\n{sources}], {state})\n'
         declaration = job.requirements.declaration()
         # Preloading libraries is unsafe if a module's text must run before any import, if a wheel

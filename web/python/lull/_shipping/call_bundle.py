@@ -23,6 +23,7 @@ from lull._shipping.ordering import DEFINITION_TYPES
 from lull._shipping.pickler import JobPickler
 from lull._shipping.session import Session
 from lull._shipping.shared_memory import tied_to_others
+from lull._shipping.source import without_comments
 from lull._shipping.steps import Step
 from lull._values.instances import has_type
 from lull._values.registry import Reduced, UnsupportedValue
@@ -82,7 +83,7 @@ class _ArgumentEncoder(ItemEncoder):
     """
 
     def __init__(self, job: JobPickler, session: Session, uncopied: Collection[int]) -> None:
-        super().__init__(job, session.may_send_file)
+        super().__init__(job, session.files.attaches)
         self.shares_memory_maps = session.options.front_end.shares_memory_maps
         self._uncopied = uncopied
         self.roots: dict[int, object] = {}
@@ -163,10 +164,8 @@ class CallBundle(Bundle):
         self._is_damaged = False
         self._inherited_states = {} if session.options.has_streams else inherited_states()
         is_stable = session.options.resume is not None
-        wheels, files = session.wheel_names, session.files
-        super().__init__(
-            "", [], wheels=wheels, files=files, is_stable=is_stable, is_passive=is_passive
-        )
+        traits = is_stable, is_passive, session.is_for_donors
+        super().__init__("", [], None, session.wheel_names, False, session.files, *traits)
         self._built_for = self.extent()
         self.initializer_capture = Capture()
         """The code and variables that the pool's initializer can use."""
@@ -218,10 +217,6 @@ class CallBundle(Bundle):
         has_code = not any(id(one) in self.job.substitutes for one in capture.definitions)
         return has_code and all(map(is_sendable, values))
 
-    def _dynamic_count(self) -> int:
-        """Returns how many globals the job's code names only in strings, such as for `eval`."""
-        return len(self.job.namespaces.reached.get(None, ()))
-
     def _roll_back(self, size: int, sources: int) -> None:
         """Removes the code and pickles left by a failed `add`, and closes the bundle to new calls.
 
@@ -254,14 +249,14 @@ class CallBundle(Bundle):
     def _capture(
         self, roots: list[object], moment: Moment, inheritance: Inheritance | None
     ) -> Capture:
-        key = self, self._dynamic_count(), *(id(root) for root in roots)
-        if key in moment.captures:
+        names = self.job.namespaces
+        looked_up = len(names.reached.get(None, ())) + names.released
+        if (key := (self, looked_up, *map(id, roots))) in moment.captures:
             return moment.captures[key]
-        base = (
-            moment.pinned[1]
-            if moment.pinned and moment.pinned[0] is self
-            else self.initializer_capture
-        )
+        bundle, base = moment.pinned or (None, self.initializer_capture)
+        # A call may name variables that the map's function had not reached when it began.
+        if bundle is not self or base.looked_up != looked_up:
+            base = self.initializer_capture
 
         def capture(keeps_values: bool) -> Capture:
             while True:
@@ -282,6 +277,7 @@ class CallBundle(Bundle):
 
         kept = inheritance and inheritance.capture((key, base), roots, lambda: capture(True))
         joined = base.joined(kept or capture(False))
+        joined.looked_up = looked_up
         for name in moment.changed_settings[self]:
             joined.is_outdated |= not kept
             if inheritance and kept and name:
@@ -326,7 +322,7 @@ class CallBundle(Bundle):
         epilogue += f"{self._filter_code()}run = {runner}"
         self.snapshot = CodeSnapshot(
             pickles,
-            list(job.sources),
+            [without_comments(source) for source in job.sources],
             list(job.first_lines),
             job.requirements.declaration(),
             job.requirements.imports,

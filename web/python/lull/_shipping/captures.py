@@ -160,6 +160,8 @@ class Capture:
     source_of: Callable[[types.FunctionType], str] = dataclasses.field(default=lambda _: "")
     initialized: frozenset[str] = frozenset()
     """The names of the variables and attributes that the pool's initializer may write to."""
+    looked_up: int = 0
+    """How many variables the job had found by computed names when this record was made."""
     change_sources: list[Change] = dataclasses.field(default_factory=list)
     """What each pickle in `changes` was made from."""
 
@@ -307,8 +309,6 @@ class SentVariables:
         capture = Capture(
             visited=set(skipped), source_of=job.text_of, initialized=self._initialized
         )
-        if not keeps_values:
-            job.namespaces.note_new_variables()
         # Code that introspects may find a class that nothing names.
         found = [c for c in job.objects.values() if has_type(c, type)] if job.introspects else []
         pending, visited = [*roots, None, *found], capture.visited
@@ -418,7 +418,11 @@ class SentVariables:
         scopes = {} if isinstance(definition, type) else reached.get(definition, {})
         slots = [self._global_slot(definition, scope, name) for (_, name), scope in scopes.items()]
         if isinstance(definition, type):
-            slots += self._attribute_slots(definition, class_attributes(definition))
+            unsent = self._job.unsent_attributes
+            names = [
+                one for one in class_attributes(definition) if (id(definition), one) not in unsent
+            ]
+            slots += self._attribute_slots(definition, names)
             for member in definition if issubclass(definition, enum.Enum) else ():
                 slots += self._attribute_slots(member, member_attributes(member))
         elif definition is not None:

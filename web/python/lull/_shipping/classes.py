@@ -17,11 +17,14 @@ import typing
 from typing import Any, Callable
 
 from lull._base.modules import is_standard_module
+from lull._shipping.parts import walk_parts
+from lull._shipping.source import nested_code
 from lull._shipping.steps import Step
 from lull._values.instances import has_type
 from lull._values.registry import UnsupportedValue
 
 _METACLASSES = (object, type, abc.ABCMeta, enum.EnumMeta, type(typing.Protocol))
+METHOD_TYPES = (types.FunctionType, classmethod, staticmethod, property)
 _COMPILED_METHODS = (types.MethodDescriptorType, types.WrapperDescriptorType)
 _SKELETON_NAMES = ("__module__", "__doc__", "__slots__", "__orig_bases__")
 _DERIVED_NAMES = {
@@ -49,7 +52,7 @@ def check_class(cls: type, is_own: Callable[[str], bool]) -> None:
         if not (meta in _METACLASSES or is_own(meta.__module__) or _is_typed_dict(cls)):
             raise UnsupportedValue(
                 f"needs a class ({cls.__name__}) with a metaclass of {meta.__module__}. "
-                "Define it in a module of its own"
+                "Define it in a module of its own, and add that file to shared="
             )
 
 
@@ -90,6 +93,24 @@ def class_attributes(cls: type) -> dict[str, Any]:
         for name, value in vars(cls).items()
         if name not in _DERIVED_NAMES and not _is_generated(cls, name, value)
     }
+
+
+def unnamed_data(cls: type, is_own: Callable[[str], bool]) -> list[str]:
+    """Returns the names of the texts and containers in a class that its own methods do not use."""
+    bases = [one for one in cls.__mro__ if one.__module__ not in ("builtins", "abc", "typing")]
+    used = {"_fields", "_field_defaults", *vars(cls).get("__dataclass_fields__", ())}
+    for member in (member for base in bases for member in vars(base).values()):
+        for _, code in walk_parts(member) if has_type(member, METHOD_TYPES) else ():
+            if type(code) is types.FunctionType:
+                names = {name for one in nested_code(code.__code__) for name in one.co_names}
+                lists_class = type(member) is classmethod and names & {"vars", "__dict__"}
+                used |= {"dir"} if lists_class else names
+                break
+    # A library may read any attribute of its subclasses.
+    if used & {"dir", "getmembers"} or not all(is_own(base.__module__) for base in bases):
+        return []
+    data = (name for name, one in vars(cls).items() if type(one) in (str, bytes, dict, list, tuple))
+    return [name for name in data if name not in used and not name.endswith("__")]
 
 
 def _is_generated(cls: Any, name: str, value: Any) -> bool:

@@ -247,8 +247,7 @@ class StableFingerprint(Fingerprint):
             return self._sets.substitute(value)
         if hasattr(kind, "__fspath__") and not is_own_module(kind.__module__):
             path = pathlib.Path(value)
-            has_file = self._sends_file(path) and path.is_file()
-            return kind.__name__, str(path), has_file and content_digest(path)
+            return kind.__name__, str(path), self._sends_file(path) and content_digest(path)
         return None
 
 

@@ -82,12 +82,8 @@ class ItemEncoder(Encoder):
         self.check_generator(value)
         if self.job.bypasses_hooks(value) and not self.has_identity(value):
             return "pickle", self._pickle(value), page_label(value)
-        if isinstance(value, pathlib.Path) and not self._may_send_file(value):
-            return reduce_library_value(value)
         mapped = reduce_mapped_array(value) if self.shares_memory_maps else None
-        # With a date, a mere `touch` would make `resume=` compute the item again.
-        is_dated = not self.job.is_stable
-        if reduced := mapped or _reduce_path(value, is_dated) or reduce_library_value(value):
+        if reduced := mapped or self._reduce_path(value) or reduce_library_value(value):
             self.job.requirements.add_value(reduced)
             self.job.requirements.modules.add(cls.__module__.partition(".")[0])
             self._has_files |= reduced[0] == "file-path"
@@ -107,6 +103,19 @@ class ItemEncoder(Encoder):
             self._pickle(value, {"self": value.__self__} if is_method else {}),
             page_label(value),
         )
+
+    def _reduce_path(self, value: Any) -> Reduced | None:
+        """Returns None for other values, including a pure path, which refers to no file."""
+        is_pure = isinstance(value, pathlib.PurePath) and not isinstance(value, pathlib.Path)
+        if is_pure or not isinstance(value, os.PathLike):
+            return None
+        if type(value) is not type(path := pathlib.Path(value)):
+            warn(f"Each {type(value).__name__} in the input arrives as a pathlib.Path.")
+        if not self._may_send_file(path):
+            return reduce_library_value(path)
+        # With a date, a mere `touch` would make `resume=` compute the item again.
+        dates = [] if self.job.is_stable else [modified_ms(path)]
+        return "file-path", path.as_posix(), path.read_bytes(), *dates
 
     def has_identity(self, value: Any) -> bool:
         """Whether a value must be sent as a reference to the job's single copy of it.
@@ -149,26 +158,6 @@ class ItemEncoder(Encoder):
         pickler.mutable.pop(id(value), None)
         self._pickled_parts.append(pickler.mutable)
         return output.getvalue()
-
-
-def _reduce_path(value: Any, is_dated: bool) -> Reduced | None:
-    """Reduces a path to its name and its file's content, or to its name alone if there is no file.
-
-    Returns None for other values, including a pure path, which refers to no file.
-    """
-    is_pure = isinstance(value, pathlib.PurePath) and not isinstance(value, pathlib.Path)
-    if is_pure or not isinstance(value, os.PathLike):
-        return None
-    path = pathlib.Path(value)
-    if path.is_dir():
-        raise UnsupportedValue(
-            "is a folder, but only files are sent (use shared= with mirror=True)"
-        )
-    if type(value) is not type(path):
-        warn(f"Each {type(value).__name__} in the input arrives as a pathlib.Path.")
-    if not path.exists():
-        return reduce_library_value(path)
-    return "file-path", path.as_posix(), path.read_bytes(), *[modified_ms(path)] * is_dated
 
 
 class _ItemPickler(pickle.Pickler):

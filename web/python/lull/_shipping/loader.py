@@ -73,6 +73,7 @@ class Loader(ClassLoader, ViewLoader):
         self._reimports: dict[str, dict[str, Any]] = {}
         self._job_stream: tuple[io.BytesIO, _Unpickler] | None = None
         self._keeps_globals = False
+        self._withheld: dict[int, object] = {}
 
     def extend(self, sources: Sequence[str], data: bytes, first_lines: Sequence[int]) -> None:
         """Loads further functions and variables that a pool has sent since its job began."""
@@ -233,9 +234,14 @@ class Loader(ClassLoader, ViewLoader):
         # As in a process pool, what the initializer or an earlier call has assigned stays.
         if self._keeps_globals and name in variables and not name.startswith("__"):
             is_submodule = any(variables[name] is module for module in self.modules.values())
-            if not is_submodule:
+            if not is_submodule and id(variables[name]) not in self._withheld:
                 return
         variables[name] = value
+
+    def withhold_global(self, variables: dict[str, Any], name: str, message: str) -> None:
+        placeholder = self.placeholder(message, False)
+        self._withheld[id(placeholder)] = placeholder
+        variables.setdefault(name, placeholder)
 
     def reimport(self, _imports: Any, module: Any, source: int, name: str) -> Any:
         if module.__name__ not in self._reimports:

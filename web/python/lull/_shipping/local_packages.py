@@ -14,7 +14,7 @@ import zoneinfo
 from collections.abc import Iterable, Mapping
 
 from lull._base.errors import notify
-from lull._base.modules import is_standard_module
+from lull._base.modules import is_own_path, is_standard_module
 from lull._shipping.accelerators import accelerated_names, loads_shared_library
 from lull._shipping.published_wheels import COMPILED_FILE, WheelError, published_wheel
 from lull._shipping.site_index import explaining_wait
@@ -96,6 +96,7 @@ class LocalPackage:
 
     def portable_paths(self) -> dict[str, pathlib.Path]:
         names = (name for name in self._files if self.is_pure or not _C_FILE.search(name))
+        names = (name for name in names if "/." not in f"/{name}")
         return {name: path for name in names if (path := self._root / name).is_file()}
 
     def _own_wheel(self, lacking: frozenset[str]) -> tuple[str, bytes]:
@@ -228,6 +229,9 @@ def _installed_files(distribution: importlib.metadata.Distribution) -> list[str]
             path for top in tops for path in (*root.glob(f"{top}.*"), *(root / top).rglob("*"))
         ]
         names = [path.relative_to(root).as_posix() for path in paths]
+        # Without a record of its files, this may be a project's folder, with links to anywhere.
+        if is_own_path(str(root / "module.py")):
+            names = [name for name in names if (root / name).resolve() == root.resolve() / name]
     # Scripts lie outside of site-packages.
     skipped = re.compile(r"^(\.\.|/)|^[^/]+\.(dist|egg)-info(/|$)|\.(pyc|pth)$")
     return [name for name in names if not skipped.search(name)]

@@ -1,14 +1,17 @@
 """Decides which global variables are sent: those that the code can reach, with current values.
 
 The user's modules are rebuilt from these variables rather than imported again, so assignments made
-since the import count, and unrelated variables such as credentials stay on this machine.
+since the import count, and unrelated variables such as credentials stay on this machine. If code
+passes a module around, donors get placeholders for the variables that nothing in the job names.
 """
 
 from __future__ import annotations
 
 import copyreg
+import functools
 import importlib
 import importlib.util
+import inspect
 import os
 import pathlib
 import random
@@ -21,8 +24,9 @@ from typing import Any, Callable
 from lull._base.errors import is_lull_module, notify
 from lull._base.generators import default_generators
 from lull._base.modules import SCRIPT_MODULES, is_own_module, is_own_path
-from lull._shipping.analysis import Usage, imported_modules
+from lull._shipping.analysis import Usage
 from lull._shipping.definition import parse_if_valid
+from lull._shipping.lookups import Lookups
 from lull._shipping.ordering import LoadOrder
 from lull._shipping.requirements import Requirements
 from lull._shipping.steps import Lazy, Step
@@ -32,6 +36,7 @@ _IMPORT_SYSTEM_NAMES = {
     *("__annotate__", "__annotations__", "__builtins__", "__cached__", "__loader__"),
     *("__name__", "__package__", "__path__", "__spec__", "__warningregistry__"),
 }
+_FLAG_TYPES = (type(None), bool)
 _ZONE_KEY = re.compile(r"UTC|[A-Z][a-z]+(/[A-Z][\w+-]{1,30}){1,2}|US/[A-Z][a-z]+")
 
 
@@ -62,8 +67,13 @@ class Namespaces:
 
         The key None holds the globals that any code may reach, as through `eval`.
         """
-        self.whole_modules: dict[object, set[str]] = {}
-        """Maps each function to the names of the modules in which it may read any variable."""
+        self.passed: dict[tuple[object, str], list[str]] = {}
+        """The variables seen so far in each module that a function passes around, by both."""
+        self.lookups, self.is_for_donors, self.released = Lookups(), False, 0
+        self.withheld: dict[str, list[Callable[[], list[Any]]]] = {}
+        """For each name that the job does not use so far, what would send its variables."""
+        self.obstacles: list[str] = []
+        """Sentences about code that would silently give other results on donors."""
         self.own_modules: list[str] = []
         """The names of the user's modules that the code uses."""
         self.reader: object = None
@@ -137,36 +147,63 @@ class Namespaces:
         reached.update(((id(variables), name), variables) for name in named)
         return [once(name) for name in named if name in variables]
 
-    def note_new_variables(self) -> None:
-        """Adds to `reached` the globals created since a module was pickled, so calls can send them.
-
-        This applies only to modules in which code may read any global, as with `getattr(module,
-        name)`.
-        """
-        for reader, names in self.whole_modules.items():
-            self.reader = reader
-            for scope in (vars(sys.modules[name]) for name in sorted(names & sys.modules.keys())):
-                self.bind(scope, list(scope))
-        self.reader = None
-
     def is_bound(self, variables: dict[str, Any], name: str) -> bool:
         return (id(variables), name) in self._bound
 
-    def whole(self, module: types.ModuleType) -> list[Any]:
-        if not self.is_own(module.__name__):
+    def pass_around(self, module: types.ModuleType) -> list[Any]:
+        """Returns the instructions for a module in which code may look up any variable."""
+        scope, reader = vars(module), self.reader
+        known = self.passed.get(key := (reader, module.__name__), [])
+        if not self.is_own(module.__name__) or known == list(scope):
             return []
-        self.whole_modules.setdefault(self.reader, set()).add(module.__name__)
-        inner = [
-            value
-            for value in vars(module).values()
-            if has_type(value, types.ModuleType)
-            and value.__name__.startswith(f"{module.__name__}.")
-        ]
-        return [*self.bind(vars(module), list(vars(module))), *inner]
+        self.passed[key], steps = list(scope), list[Any]()
+
+        def send(name: str) -> list[Any]:
+            outer, self.reader = self.reader, reader
+            steps = self.bind(scope, [name])
+            is_inner = self.is_for_donors or f"{module.__name__}.{name}" in sys.modules
+            if is_inner and has_type(scope.get(name), types.ModuleType):
+                steps += self.pass_around(scope[name])
+            self.reader = outer
+            return steps
+
+        for name in [name for name in scope if name not in known]:
+            # A placeholder would give the wrong answer to `is None`.
+            is_needed = name in ("__all__", "__getattr__") or type(scope[name]) in _FLAG_TYPES
+            if is_needed or not self.withholds(name, functools.partial(send, name)):
+                steps += send(name)
+            elif not (name.endswith("__") or self.is_bound(scope, name)):
+                message = unnamed_message(module.__name__, name)
+                steps.append(Step("withhold_global", self.namespace(scope), name, message))
+        return steps
+
+    def withholds(self, name: str, send: Callable[[], list[Any]]) -> bool:
+        """Whether a variable stays on this machine for now. Once it is named, `send` is called."""
+        if is_withheld := self.is_for_donors and name not in self.lookups.names:
+            self.withheld.setdefault(name, []).append(send)
+        return is_withheld
+
+    def release(self, names: Iterable[str]) -> list[Any]:
+        """Returns instructions that send the withheld variables which have one of `names`."""
+        sends = [send for name in sorted(names) for send in self.withheld.pop(name, ())]
+        self.released += len(sends)
+        return [step for send in sends for step in send()]
 
     def follow(self, usage: Usage, roots: Mapping[str, Any], is_entry: bool = False) -> list[Any]:
         """Returns instructions that give donors the modules and their variables that code uses."""
         steps: list[Any] = []
+        lookups, strings = self.lookups, " ".join(usage.strings)
+        lookups.words.update(*usage.chains)
+        lookups.templates |= usage.templates
+        lookups.unscanned.append(usage.strings)
+        names = {*filter(str.isidentifier, usage.strings), *re.findall(r"\.(\w+)[}:!.[]", strings)}
+        for root, *rest in usage.chains:
+            # The attributes of a module that the code names say nothing about other objects.
+            names.update(rest[has_type(roots.get(root), types.ModuleType) :])
+        lookups.names |= names
+        for root, *rest in (text.split(".") for text in sorted(usage.listed)):
+            owner = functools.reduce(_attribute_of, rest, roots.get(root))
+            steps += self._note_listing(owner)
         for name, optional in usage.imports.items():
             module = self._import_own(name)
             if module is not None:
@@ -183,9 +220,10 @@ class Namespaces:
             module = sys.modules.get(name)
             is_own = module is not None and self.is_own(name)
             if module is not None and is_own and imported:
-                if hasattr(module, "__path__") and imported[0] not in vars(module):
+                if alias and hasattr(module, "__path__") and imported[0] not in vars(module):
                     self._import_own(f"{name}.{imported[0]}")
-                steps += self.whole(module) if alias == "*" else self.bind(vars(module), imported)
+                wanted = [root for root, *_ in usage.chains] if alias == "*" else imported
+                steps += self.bind(vars(module), wanted) if alias else self.pass_around(module)
             # The code imports a library itself, and may be prepared for that to fail.
             into = steps if is_own else []
             paths += [(module, imported + rest, into) for at, *rest in usage.chains if at == alias]
@@ -196,15 +234,23 @@ class Namespaces:
             self._note_generator(value)
             if has_type(value, types.ModuleType) and not self.is_own(value.__name__):
                 into += _named_submodules(value.__name__, usage)
-            if value is importlib.import_module:
-                steps += self._add_package_files()
             if has_type(value, type) and type(value) in copyreg.dispatch_table:
                 # The class was made at run time, so importing its library does not create it.
                 into.append(value)
         for text in usage.strings:
             if _ZONE_KEY.fullmatch(text):
                 self._requirements.add_zone(text)
-        return steps
+        return steps + self.release(names & self.withheld.keys())
+
+    def _note_listing(self, owner: Any) -> list[Any]:
+        if has_type(owner, types.ModuleType) and self.is_own(owner.__name__):
+            self.obstacles.append(
+                f"The code goes through all variables of {owner.__name__}, but donors get only "
+                "those that it names. Pass the values that it needs, as in a dict."
+            )
+        names = vars(owner) if has_type(owner, type) else ()
+        self.lookups.names.update(names)
+        return self.release(names)
 
     def offer(self, path: str, file: pathlib.Path) -> list[Any]:
         """Returns instructions that let donors load one of the user's modules with `import_module`.
@@ -217,7 +263,7 @@ class Namespaces:
             return []
         notify(f"sending {path}, which the function may import by name.")
         if name in sys.modules:
-            return [self.module(sys.modules[name]), *self.whole(sys.modules[name])]
+            return [sys.modules[name]]
         source = self._requirements.files[path] = file.read_bytes()
         usage = Usage(parse_if_valid(source), path.rpartition("/")[0].replace("/", "."))
         parent = self._import_own(name.rpartition(".")[0]) if "." in name else None
@@ -233,12 +279,13 @@ class Namespaces:
                 break
             if self.is_own(value.__name__):
                 steps += self.bind(vars(value), [name if name in vars(value) else "__getattr__"])
+                self.lookups.names |= {name} - vars(value).keys()
             elif f"{value.__name__}.{name}" in sys.modules and not is_lull_module(value.__name__):
                 steps.append(Step("library", f"{value.__name__}.{name}"))
             value = vars(value).get(name)
         if has_type(value, types.ModuleType):
             # The module itself is passed around, as in getattr(models, name).
-            steps += self.whole(value)
+            steps += self.pass_around(value)
         return value
 
     def _note_generator(self, value: Any) -> None:
@@ -270,25 +317,16 @@ class Namespaces:
         except (Exception, SystemExit):
             return None
 
-    def _add_package_files(self) -> list[Any]:
-        """Adds every source file of the user's packages in the job, and returns the packages.
 
-        Code that imports by a computed name may need any of their modules.
-        """
-        tops = {step.call[1].partition(".")[0] for step in self._modules.values()}
-        packages = [top for top in tops if self.is_own(top) and top in sys.modules]
-        for top in packages:
-            for folder in getattr(sys.modules[top], "__path__", ()):
-                for file in pathlib.Path(folder).rglob("*.py"):
-                    name = f"{top}/{file.relative_to(folder).as_posix()}"
-                    if "/." in name:
-                        # No import can name a hidden file.
-                        continue
-                    self._requirements.files[name] = file.read_bytes()
-                    for module in imported_modules(self._requirements.files[name]):
-                        if module not in packages:
-                            self._requirements.add_library(module, optional=True)
-        return [sys.modules[top] for top in packages if hasattr(sys.modules[top], "__path__")]
+def _attribute_of(owner: Any, name: str) -> object:
+    return inspect.getattr_static(owner, name, None)
+
+
+def unnamed_message(owner: str, name: str) -> str:
+    return (
+        f"{owner}.{name} was not sent to donors: neither the code nor its input names it. "
+        f'Write {owner}.{name} or "{name}" in the function, or pass its value.'
+    )
 
 
 def _named_submodules(package: str, usage: Usage) -> list[Step]:

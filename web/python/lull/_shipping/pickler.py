@@ -15,13 +15,14 @@ import re
 import sys
 import types
 from collections.abc import Iterable
-from typing import Any, NamedTuple
+from typing import Any, Callable, NamedTuple
 
 from lull._base.errors import LullError, is_lull_module, warn
 from lull._base.generators import is_generator
 from lull._base.modules import SCRIPT_MODULES
-from lull._shipping.analysis import Usage, called_in_formulas, global_names, words_in
+from lull._shipping.analysis import Usage, called_in_formulas, global_names
 from lull._shipping.classes import (
+    METHOD_TYPES,
     annotations_of,
     check_class,
     class_attributes,
@@ -30,13 +31,14 @@ from lull._shipping.classes import (
     enum_text_step,
     member_attributes,
     registration_steps,
+    unnamed_data,
 )
 from lull._shipping.compiled_state import import_name, reduce_compiled
 from lull._shipping.computed_imports import ComputedImports
 from lull._shipping.definition import parse_definition, parse_if_valid
 from lull._shipping.loader import CLIENT_CLASSES
 from lull._shipping.local_limits import LocalLimits
-from lull._shipping.namespaces import Namespaces
+from lull._shipping.namespaces import Namespaces, unnamed_message
 from lull._shipping.ordering import DEFINITION_TYPES, LoadOrder, Variable
 from lull._shipping.parts import walk_parts
 from lull._shipping.passive_instances import has_pickling_hooks, reduce_passively, skips_new
@@ -61,8 +63,18 @@ from lull._values.numpy_values import reduce_mapped_array
 from lull._values.registry import UnsupportedValue
 from lull._values.result_pickles import PICKLE_PROTOCOL, UNSTABLE_PICKLES
 
-_METHOD_TYPES = (types.FunctionType, classmethod, staticmethod, property)
 _INTROSPECTION = {"__subclasses__", "__import__", "import_module"}
+_LOOKUPS = {
+    "getattr",
+    "hasattr",
+    "attrgetter",
+    "methodcaller",
+    "vars",
+    "__dict__",
+    "eval",
+    "exec",
+    "format",
+}
 _SINGLETON_TYPES = (type(None), type(...), type(NotImplemented))
 _FUNCTION_ATTRIBUTES = ("__name__", "__qualname__", "__module__", "__doc__")
 
@@ -79,10 +91,15 @@ class JobPickler(pickle.Pickler):
 
     With `is_stable`, the output depends neither on the order of sets nor on line numbers. With
     `is_passive`, pickling neither imports the user's modules nor runs the user's methods.
+    `is_shared` is given if the job is for donors, and tells which files they may read.
     """
 
     def __init__(
-        self, wheels: Iterable[str], is_stable: bool = False, is_passive: bool = False
+        self,
+        wheels: Iterable[str],
+        is_stable: bool = False,
+        is_passive: bool = False,
+        is_shared: Callable[[str], bool] | None = None,
     ) -> None:
         self.output = io.BytesIO()
         super().__init__(self.output, PICKLE_PROTOCOL)
@@ -92,6 +109,7 @@ class JobPickler(pickle.Pickler):
         self.order, self._memory = LoadOrder(), SharedMemory()
         self.namespaces = Namespaces(self.requirements, self.order, wheels, self._named)
         self.is_passive = self.namespaces.is_passive = is_passive
+        self._is_shared, self.namespaces.is_for_donors = is_shared, bool(is_shared)
         self._has_hooks = functools.cache(
             lambda cls: has_pickling_hooks(cls, self.namespaces.is_own)
         )
@@ -109,8 +127,8 @@ class JobPickler(pickle.Pickler):
         self.generators: list[Any] = []
         self.library_steps: dict[str, Step] = {}
         """The instructions pickled so far that import a library's module, by the module's name."""
-        self.obstacles: list[str] = []
-        """Sentences about code that would silently give other results on donors."""
+        self.unsent_attributes: set[tuple[int, str]] = set()
+        """The attributes that donors lack because no code names them, each with its class's id."""
         self.introspects = False
         """Whether the job's code may find classes or modules by introspection, not by name."""
         self.substitutes: dict[int, Step] = {}
@@ -125,9 +143,7 @@ class JobPickler(pickle.Pickler):
         self._called: set[int] = set()
         """The ids of the functions that are certain to be called by the job's main function."""
         self._undefined: list[Any] = []
-        self._unscanned: list[Any] = []
-        self._computed_imports, self._unsearched = ComputedImports(), list[Any]()
-        self._words: set[str] = set()
+        self._computed_imports = ComputedImports(self.namespaces.lookups, self.requirements)
         self._library_names = functools.cache(_names_by_id)
 
     @property
@@ -136,7 +152,9 @@ class JobPickler(pickle.Pickler):
 
         For example, with `eval(text)` or `import_module(name)`, a string argument may name one.
         """
-        return bool(self.namespaces.dynamic or self._computed_imports.patterns)
+        found = self.namespaces
+        may_release = found.withheld and not _LOOKUPS.isdisjoint(found.lookups.words)
+        return bool(found.dynamic or self._computed_imports.templates or may_release)
 
     def number(self, value: Any) -> int:
         if id(value) not in self.numbers:
@@ -177,7 +195,7 @@ class JobPickler(pickle.Pickler):
     def finish(self, items: list[Any]) -> None:
         """Pickles what the items refer to, and what the code finds only by introspection."""
         while True:
-            steps = self._dynamic_globals(items) + self._dynamic_modules(items)
+            steps = self._looked_up(items)
             if any("__subclasses__" in code.usage.attributes for code in self._code.values()):
                 for cls in [one for one in self.objects.values() if has_type(one, type)]:
                     if self.namespaces.is_own(cls.__module__):
@@ -213,7 +231,7 @@ class JobPickler(pickle.Pickler):
         if self.bypasses_hooks(value):
             return self.reduce_captured(value)
         if isinstance(value, types.ModuleType):
-            return self.namespaces.module(value).then(*self.namespaces.whole(value))
+            return self.namespaces.module(value).then(*self.namespaces.pass_around(value))
         if isinstance(value, DEFINITION_TYPES):
             return self._reduce_definition(value)
         if type(value) is types.CellType:
@@ -381,7 +399,6 @@ class JobPickler(pickle.Pickler):
             step = Step("code", len(self.sources) - 1, *place, *definition[3:])
             self.introspects |= not _INTROSPECTION.isdisjoint({*usage.attributes, *usage.called})
             self._code[id(code)] = _Code(step, usage, global_names(code), tree)
-            self._unsearched.append(usage.strings)
             if usage.computes_import:
                 self._computed_imports.add_code(tree)
         return self._code[id(code)]
@@ -423,7 +440,7 @@ class JobPickler(pickle.Pickler):
             contents = {"cell_contents": self.namespaces.variable(name, roots[name])}
             steps.append(self.order.defer(roots[name], Step("set_attributes", cell, contents)))
         limits = code.usage.obstacles(self.namespaces.mirrors_folders)
-        self.obstacles += (f"{function.__name__}() {one}." for one in limits)
+        self.namespaces.obstacles += (f"{function.__name__}() {one}." for one in limits)
         reads_modules = ("sys", "modules") in code.usage.chains
         if reads_modules or {"eval", "exec", "globals"} & set(code.global_names):
             self.namespaces.dynamic[id(variables)] = variables
@@ -451,33 +468,30 @@ class JobPickler(pickle.Pickler):
     def _is_library(self, name: str) -> bool:
         return name.partition(".")[0] in self.requirements.libraries
 
-    def _dynamic_modules(self, items: list[Any]) -> list[Any]:
-        if not self._computed_imports.patterns:
-            return []
-        sources = script_sources(self.file_aliases, self.namespaces.is_own)
-        files = list(self._computed_imports.new_files([items, self._unsearched], sources))
-        if "*" in self._computed_imports.patterns:
-            self._unsearched.clear()
-        return [step for file in files for step in self.namespaces.offer(*file)]
-
-    def _dynamic_globals(self, items: list[Any]) -> list[Any]:
-        """Returns instructions that give donors the globals that `eval` or `globals()` may look up.
-
-        A global is sent if a string in the job could name it.
-        """
-        if not self.namespaces.dynamic:
-            return []
-        literals = [code.usage.strings for code in self._code.values()]
-        # Each value is scanned once, since this runs for every call and globals may be large.
-        self._words |= words_in(self._unscanned)
-        self._unscanned.clear()
-        words = self._words | words_in([items, literals])
-        prefixes = tuple(word for word in words if word.endswith("_") and word.strip("_"))
-        steps: list[Any] = []
-        for variables in self.namespaces.dynamic.values():
-            names = [name for name in variables if name in words or name.startswith(prefixes)]
-            names = [name for name in names if not self.namespaces.is_bound(variables, name)]
-            steps += self.namespaces.bind(variables, names)
+    def _looked_up(self, items: list[Any]) -> list[Any]:
+        """Returns instructions that send what the code may find by a name that it computes."""
+        found, lookups, steps = self.namespaces, self.namespaces.lookups, list[Any]()
+        for reader, name in [key for key in found.passed if key[1] in sys.modules]:
+            # The script may have added variables.
+            found.reader = reader
+            steps += found.pass_around(sys.modules[name])
+        found.reader = None
+        if not self.reads_arguments:
+            return steps
+        lookups.scan(items)
+        steps += found.release([*filter(lookups.may_build, found.withheld)])
+        # Code that goes through `globals()` usually picks names by their start.
+        picks = "startswith" in lookups.words or lookups.evaluates
+        starts = tuple(one for one in lookups.names if picks and re.fullmatch(r"\w*[^_]_", one))
+        for scope in found.dynamic.values():
+            names = [name for name in scope if not found.is_bound(scope, name)]
+            steps += found.bind(
+                scope,
+                [name for name in names if lookups.may_build(name) or name.startswith(starts)],
+            )
+        sources = functools.partial(script_sources, self.file_aliases, found.is_own)
+        for path, file in self._computed_imports.new_files(sources, found.own_modules):
+            steps += found.offer(path, file)
         return steps
 
     def _reduce_class(self, cls: type) -> tuple[Any, ...]:
@@ -494,7 +508,8 @@ class JobPickler(pickle.Pickler):
         data = class_attributes(cls)
         if self.is_stable:
             data.pop("__firstlineno__", None)
-        methods = {k: data.pop(k) for k, v in list(data.items()) if has_type(v, _METHOD_TYPES)}
+        methods = {k: data.pop(k) for k, v in list(data.items()) if has_type(v, METHOD_TYPES)}
+        self._withhold_attributes(cls, data)
         data["__annotations__"] = annotations_of(cls, self.namespaces.is_own)
         steps: list[Any] = [
             dataclass_step(cls, self.namespaces.is_own),
@@ -511,6 +526,18 @@ class JobPickler(pickle.Pickler):
             steps.append(self.order.defer(None, step))
         return steps
 
+    def _withhold_attributes(self, cls: type, data: dict[str, Any]) -> None:
+        """Replaces the texts and containers in a class that no code names with placeholders."""
+
+        def send(name: str) -> list[Any]:
+            self.unsent_attributes.discard((id(cls), name))
+            return self._assign(cls, {name: vars(cls)[name]} if name in vars(cls) else {})
+
+        for name in unnamed_data(cls, self.namespaces.is_own) if self._is_shared else ():
+            if name in data and self.namespaces.withholds(name, functools.partial(send, name)):
+                self.unsent_attributes.add((id(cls), name))
+                data[name] = Step("placeholder", unnamed_message(cls.__name__, name), False)
+
     def _assign(self, target: Any, attributes: dict[str, Any]) -> list[Any]:
         return [
             self.order.defer(
@@ -522,7 +549,7 @@ class JobPickler(pickle.Pickler):
     def _substitute(self, value: Any, error: Exception) -> Step:
         """Returns an instruction for donors to create a replacement for an unpicklable value.
 
-        They recreate the value by running its module if they can, and otherwise get a placeholder.
+        They recreate the value by running its module if that is shared, or else get a placeholder.
         """
         trail = self.order.trail
         is_certain_to_be_used = not trail or value is self._entry
@@ -552,6 +579,10 @@ class JobPickler(pickle.Pickler):
         elif is_certain_to_be_used:
             # A placeholder would only postpone the failure.
             raise error
+        elif is_recreatable and self._is_rerunnable(holder.module):
+            file = os.path.basename(vars(sys.modules[holder.module or ""]).get("__file__") or "")
+            advice = f" Or add {file} to shared=, and donors run it to create the value."
+            step = Step("placeholder", step.call[1] + advice, step.call[2])
         self.substitutes[id(value)] = step
         return Step("second", imports, step, None)
 
@@ -563,23 +594,24 @@ class JobPickler(pickle.Pickler):
         return self._paths[id(root)].get(id(value))
 
     def _source_of(self, module: str | None) -> str | None:
-        """Returns the source of one of the user's modules if donors may run it, or else None.
-
-        The main script gives None, because it must not run again.
-        """
-        # Running a module again would miss what a worker has done to it since.
-        is_rerunnable = not (self.is_passive or module in SCRIPT_MODULES)
-        if is_rerunnable and module in sys.modules and self.namespaces.is_own(module):
-            with contextlib.suppress(OSError, TypeError):
-                return inspect.getsource(sys.modules[module])
+        """Returns the source of one of the user's modules if donors may run it, or else None."""
+        with contextlib.suppress(OSError, TypeError):
+            if self._is_rerunnable(module):
+                file = inspect.getfile(found := sys.modules[module or ""])
+                if not self._is_shared or self._is_shared(file):
+                    return inspect.getsource(found)
         return None
+
+    def _is_rerunnable(self, module: str | None) -> bool:
+        # Running a module again would miss what a worker has done to it since.
+        is_allowed = not (self.is_passive or module in SCRIPT_MODULES)
+        return is_allowed and module in sys.modules and self.namespaces.is_own(module)
 
     def _named(self, name: str, module: str | None, value: Any) -> Any:
         """Wraps a variable's value so that an error in pickling it can name the variable."""
         if value is None:
             return None
-        self._unscanned.append(value)
-        self._unsearched.append(value)
+        self.namespaces.lookups.unscanned += [] if type(value) is Step else [value]
         enter = Lazy(lambda: self.order.enter(Variable(name, module, value)))
         return Step("second", enter, value, Lazy(self.order.leave))
 

@@ -78,6 +78,7 @@ class Requirements:
     def withhold_module(self, name: str) -> None:
         """Records that a user's module is not sent, so that donors report attempts to import it."""
         self._withheld.add(name)
+        self._installed_locally.add(name)
         while name and name not in sys.modules:
             self._installed_locally.add(name)
             name = name.rpartition(".")[0]

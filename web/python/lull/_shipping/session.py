@@ -67,6 +67,8 @@ class Session:
         if not options.is_local:
             self.check_trust()
         self.local_limits: LocalLimits | None = None
+        self.is_for_donors = not options.is_local
+        """With `local=True`, the script prepares code for its workers, and they for donors."""
         self.packages = files_by_name(options.packages)
         if options.front_end.is_pool:
             # The contents of the packages decide whether an earlier job can be reused.
@@ -75,8 +77,6 @@ class Session:
                 for name, file in expand_folders(self.packages).items()
             }
         self.wheel_names = [os.path.basename(name) for name in self.packages]
-        self.received_paths: dict[int, pathlib.PurePath] = {}
-        self._own_paths: set[pathlib.PurePath] = set()
         self._is_unavailable: dict[str, bool] = {}
         self._wheels: dict[object, dict[str, Any]] = {}
         self._refusals: dict[object, dict[str, str]] = {}
@@ -94,16 +94,6 @@ class Session:
                 "cores or in a private network. Set LULL_URL to an invite link.",
                 "refused",
             )
-
-    def may_send_file(self, path: pathlib.Path) -> bool:
-        """Whether a `Path` in a call's arguments may be sent together with the file's contents.
-
-        Paths that came from donors' results may not, or a donor could choose which files it gets.
-        With `local=True` no path may, since the program may not have been written for Lull.
-        """
-        if id(path) not in self.received_paths and not self.options.is_local:
-            self._own_paths.add(path)
-        return path in self._own_paths and not path.is_dir() and not self.files.covers(path)
 
     def wheels_for(self, libraries: tuple[str, ...], code: str = "") -> dict[str, Any]:
         """Returns the wheels to send: those in `packages=`, and local ones for `libraries`."""

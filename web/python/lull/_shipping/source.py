@@ -8,8 +8,10 @@ import collections
 import contextlib
 import functools
 import inspect
+import io
 import linecache
 import sys
+import tokenize
 import types
 from collections.abc import Iterable, Iterator
 from typing import Any, Callable
@@ -67,6 +69,17 @@ class _SourceFile:
 
 _source_file = functools.lru_cache(32)(_SourceFile)
 parsed_source = functools.lru_cache(256)(parse_if_valid)
+
+
+@functools.cache
+def without_comments(source: str) -> str:
+    """Returns the source as donors get it. Comments do nothing, and may hold anything."""
+    lines = source.split("\n")
+    for token in tokenize.generate_tokens(io.StringIO(source).readline):
+        if token.type == tokenize.COMMENT:
+            row = token.start[0] - 1
+            lines[row] = lines[row].removesuffix(token.string).rstrip()
+    return "\n".join(lines)
 
 
 def script_sources(job_files: Iterable[str], is_own: Callable[[str], bool]) -> Iterator[str]:

@@ -19,9 +19,9 @@ _NARROW_INDEXES = (
     ".astype(np.intp), or create the object that holds them there."
 )
 _FILES_NOTE = (
-    "Lull: donors have only the job's shared files, and the folders of its outputs "
-    "(shared= and outputs=, or --shared and --outputs). In lull.map, an absolute path also "
-    "needs mirror=True."
+    "Lull: donors have only the job's shared files, and the folders of its outputs. If the code "
+    'needs this one, use shared=["{}"] or --shared, or outputs= or --outputs to write there. In '
+    "lull.map, a string with an absolute path also needs mirror=True."
 )
 # By the class of an exception and a part of its message.
 _EXPLANATIONS = {
@@ -45,7 +45,7 @@ def add_error_notes(error: BaseException, is_call: bool = False) -> list[str]:
         notes = [*_platform_notes(error), *_missing_package_notes(error), *_version_notes(error)]
         # A call's exception comes with its effects, so the client knows which files it lacked.
         if isinstance(error, FileNotFoundError) and not is_call:
-            notes.append(_FILES_NOTE)
+            notes.append(_FILES_NOTE.format(error.filename or "..."))
         for note in notes:
             if note not in getattr(error, "__notes__", ()):
                 error.add_note(note)

@@ -18,5 +18,6 @@ class MissingImports:
         if name in vars(self._job).get("_installed_locally", ()):
             log_difference(
                 f"Lull: {name} is installed on your machine but not on this site, so importing "
-                "it fails. Pass its wheel in packages= to get the same results."
+                "it fails. Pass its wheel in packages= to get the same results. If it is your "
+                "own module, import it in the function with an import statement."
             )

@@ -1,8 +1,6 @@
 """Written for a process pool, with pandas, SciPy, scikit-learn and Matplotlib."""
 
 import io
-import pathlib
-import tempfile
 from multiprocessing import Pool
 
 import matplotlib.pyplot as plt
@@ -13,8 +11,8 @@ from scipy import optimize, sparse
 from sklearn import datasets, model_selection, svm
 
 
-def totals(path):
-    return pd.read_csv(path).groupby("key")["value"].agg(["sum", "size"])
+def totals(text):
+    return pd.read_csv(io.StringIO(text)).groupby("key")["value"].agg(["sum", "size"])
 
 
 def cost(x):
@@ -39,16 +37,14 @@ def draw(height):
 if __name__ == "__main__":
     plt.style.use("ggplot")
     plt.rcParams["figure.figsize"] = 2, 1
-    with Pool() as pool, tempfile.TemporaryDirectory() as folder:
+    with Pool() as pool:
         options = dict(updating="deferred", rng=1, maxiter=2, popsize=3, polish=False)
         print(optimize.differential_evolution(cost, [(-2, 2)] * 2, workers=pool.map, **options).x)
-        paths = [pathlib.Path(folder, f"{n}.csv") for n in (1, 2)]
-        for n, path in enumerate(paths):
-            path.write_text(f"key,value\na,{2**31 - 1}\nb,{n}\na,{2**31 - 1}\n")
+        tables = [f"key,value\na,{2**31 - 1}\nb,{n}\na,{2**31 - 1}\n" for n in (0, 1)]
         # Each new function or type takes a new job, for which donors load all libraries again.
-        types = [paths[0], svm.SVC(), sparse.csr_array((1, 1))]
+        types = [svm.SVC(), sparse.csr_array((1, 1))]
         pool.apply(len, [[totals, scores, squares, draw, types]])
-        print(pd.concat(pool.map(totals, paths)))
+        print(pd.concat(pool.map(totals, tables)))
         print(pool.map(scores, [svm.SVC(C=0.1), svm.SVC(C=10)]))
         for matrix in pool.apply(squares, [sparse.csr_array(np.array([[0.0, 2], [3, 0]]))]):
             print(type(matrix), matrix.toarray())
