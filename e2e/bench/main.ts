@@ -11,6 +11,7 @@ import { startServer } from '../harness/server.ts';
 import { apps } from './apps.ts';
 import { bufferText } from './buffer-text.ts';
 import { calls } from './call-latency.ts';
+import { checkingPrice } from './checking-price.ts';
 import { coding } from './coding.ts';
 import { coldStart } from './cold-start.ts';
 import { dask } from './dask.ts';
@@ -58,6 +59,7 @@ const figures = [
   'frames',
   'idle',
   'faults',
+  'price',
   'sockets',
   'roster',
   'stoppable',
@@ -132,6 +134,7 @@ try {
   await measure('frames', () => frames(server));
   await measure('idle', () => idle(server));
   await measure('faults', () => faults(server));
+  await measure('price', checkingPrice);
   await measure('sockets', sockets);
   await measure('roster', roster);
   await measure('stoppable', stoppable);
