@@ -128,7 +128,7 @@ def test_a_slow_download_is_explained_and_a_stalled_one_changes_no_version(insta
     install("slow", {"slow.so": ""})
     notices = queue.Queue()
     monkeypatch.setattr(site_index, "notify", notices.put)
-    monkeypatch.setattr(site_index, "_SILENT_SECONDS", 0)
+    monkeypatch.setattr(site_index, "_PATIENT_SECONDS", 0)
 
     def ask(name):
         assert notices.get(timeout=60) == "waiting for the site to download slow from its mirror"

@@ -10,7 +10,7 @@ from typing import Callable, NamedTuple, TypedDict
 from lull._base.errors import notify
 from lull._shipping.specifiers import Requirement, canonical_name
 
-_SILENT_SECONDS = 3.0
+_PATIENT_SECONDS = 3.0
 
 
 class ListedPackage(TypedDict):
@@ -85,7 +85,7 @@ class SiteIndex:
 @contextlib.contextmanager
 def explaining_wait(cause: str) -> Iterator[None]:
     """Tells the user what Lull is waiting for, if the block takes more than a few seconds."""
-    timer = threading.Timer(_SILENT_SECONDS, notify, [f"waiting for {cause}"])
+    timer = threading.Timer(_PATIENT_SECONDS, notify, [f"waiting for {cause}"])
     timer.daemon = True
     timer.start()
     try:
