@@ -158,9 +158,10 @@ export function createLull(host: KernelHost, analyze?: Analyzer): LocalLull {
       await Promise.all([
         // The ledger applies the extensions that this finds.
         findRetentionRecords(bus(), request.submitter),
-        loadHistory(bus(), request),
         ledgerClient.findJobs(bus(), request, { timeoutMs: searchTimeoutMs }),
       ]);
+      // This comes last, because it also finds out which of those jobs have lost their caller.
+      await loadHistory(bus(), request);
       // The ledger publishes the jobs only after a delay.
       jobs.replaceSummaries(
         valueOf(await ledgerClient.listJobs(bus()), 'The jobs could not be listed').body.jobs,

@@ -34,6 +34,28 @@ test.each([
   },
 );
 
+test.each([4, 1])(
+  "a newcomer lists a dead program's job as paused as soon as others do (groups of %i)",
+  async (size) => {
+    const net = await TestNetwork.open('listed', { groups: 0, size });
+    const program = await net.join('program', false);
+    const store = await net.join('store', false, { profileRole: 'store' });
+    await net.clock.advance(10_000);
+    const job = await net.map(2, { open: true }, program);
+    await net.settle(job.attach());
+    const watched = await net.settle(store.lull.find(job.id));
+    await net.clock.advance(20_000);
+    await net.kill([program]);
+    for (const state of ['queued', 'paused']) {
+      await net.clock.advance(state === 'paused' ? 60_000 : 0);
+      const newcomer = await net.join(`before ${state}`, false, { identityOf: 'program' });
+      await net.clock.advance(10_000);
+      const [listed] = await net.settle(newcomer.lull.findJobs());
+      expect([watched.state, listed!.state]).toEqual([state, state]);
+    }
+  },
+);
+
 test('a job that is not attached goes on without its program', async () => {
   const net = await TestNetwork.open('detached', { groups: 1 });
   const job = await net.map(60);

@@ -36,11 +36,12 @@ export class CallerMonitor {
       this.#latest.delete(log);
       log.isCallerAway = false;
     } else if (release.at !== latest?.sentAt) {
-      // A tab that has just been opened must not compute for a caller that left long ago. If a
-      // clock is merely wrong, the next heartbeat corrects this.
-      log.isCallerAway = latest === undefined && this.#isOld(release.at);
-      if (log.isCallerAway) this.deps.follow(log.id);
-      this.#latest.set(log, { sentAt: release.at, misses: 0 });
+      // A tab that has just been opened counts the checks that others have made since the heartbeat.
+      // If a clock is merely wrong, the next heartbeat corrects this.
+      const misses = latest === undefined ? this.#checksSince(release.at) : 0;
+      log.isCallerAway = misses >= missesMax;
+      if (misses >= missesMax - 1) this.deps.follow(log.id);
+      this.#latest.set(log, { sentAt: release.at, misses });
       this.#timer.start(callerHeartbeatMs);
     }
   }
@@ -49,9 +50,10 @@ export class CallerMonitor {
     for (const log of this.#latest.keys()) if (log.id === job) this.#latest.delete(log);
   }
 
-  #isOld(sentAt: number): boolean {
+  #checksSince(sentAt: number): number {
     const { clock } = this.deps;
-    return (clock.earliestWall?.() ?? clock.wall()) - sentAt > 2 * missesMax * callerHeartbeatMs;
+    const ageMs = (clock.earliestWall?.() ?? clock.wall()) - sentAt;
+    return Math.max(0, Math.floor(ageMs / callerHeartbeatMs));
   }
 
   #check(): void {

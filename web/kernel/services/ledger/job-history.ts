@@ -23,6 +23,7 @@ export class JobHistory {
     private readonly store: LedgerStore,
     private readonly members: LedgerMembers,
     private readonly antiEntropy: AntiEntropy,
+    private readonly lookUpRetention: (job: JobId) => Promise<void>,
   ) {}
 
   get isLoading(): boolean {
@@ -37,6 +38,12 @@ export class JobHistory {
       await forEachConcurrently(store.index.select(selection), concurrentReadsMax, ({ id }) =>
         store.open(id),
       );
+      // Only its retention record tells that a job's caller has left, and a newcomer has none.
+      const unsure = store.index.select(selection).filter((job) => !job.ended && !job.release);
+      const lookups = forEachConcurrently(unsure, concurrentReadsMax, ({ id }) =>
+        this.lookUpRetention(id),
+      );
+      await waitAtMost(this.bus.scope, relayMsMax, lookups);
     } finally {
       this.#loading--;
     }

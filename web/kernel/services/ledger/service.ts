@@ -115,7 +115,9 @@ export const ledgerService: ServiceFactory<typeof ledgerContract> = (context) =>
     tick: () => void store.compact().then(() => store.archive(isNeeded)),
     over: (jobs) => void releases.onOver(jobs),
   });
-  const history = new JobHistory(context, store, members, antiEntropy);
+  const history = new JobHistory(context, store, members, antiEntropy, (job) =>
+    releases.lookUp(job),
+  );
   const relations = new SyncStatuses(platform.clock);
   const groups = new GroupSync(
     context,
