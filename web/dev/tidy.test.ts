@@ -563,7 +563,7 @@ const recorded = {
   hashes: {
     apps: '55bec229ebeef8a7',
     abuse: 'aa77b9cfc61a1ba1',
-    blocks: 'c13eb8d59a230865',
+    blocks: '9a63bf43c0d854c2',
     directory: 'a0dd500214425d32',
     executor: 'b4ddd7caf75a99e5',
     frame: 'f35b2af241253d8d',
@@ -577,7 +577,7 @@ const recorded = {
     network: 'aab06b1e7ee0714c',
     queue: '63c7926e36ead991',
     tracker: '1e5e8ea9e6fec6b1',
-    resources: '114ba6bc2eeb1586',
+    resources: '174823a737cf4e67',
     scheduler: '57b306bf21f864da',
     signed: '38ed15efc7e53cff',
     clock: '6251b739367f06ef',

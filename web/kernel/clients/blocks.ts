@@ -18,6 +18,7 @@ export const blocksClient = createClient(blocksContract, {
   evictJob: ['jobs', 'delete'],
   takeInventory: ['inventory', 'query'],
   getInventory: ['inventory', 'get'],
+  refreshQuota: ['quota', 'update'],
   reserveQuota: ['reservation', 'replace'],
   copyObject: ['copies', 'create'],
   backUpObjects: ['backups', 'create'],

@@ -5,6 +5,7 @@ import { createClient } from './create-client.ts';
 export const resourcesClient = createClient(resourcesContract, {
   getState: ['state', 'get'],
   setLimits: ['limits', 'update'],
+  measureDisk: ['disk', 'update'],
   pause: ['pause', 'replace'],
   forceJob: ['anyway', 'replace'],
   setConsent: ['consent', 'replace'],

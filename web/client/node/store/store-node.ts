@@ -10,6 +10,7 @@ import { unwrap } from '../../../kernel/lib/outcome.ts';
 import { manifestsMax } from '../../../kernel/limits.ts';
 import { blocksContract } from '../../../kernel/protocol/contracts/blocks.ts';
 import { namesContract } from '../../../kernel/protocol/contracts/names.ts';
+import { blocksClient } from '../../../kernel/clients/blocks.ts';
 import { resourcesClient } from '../../../kernel/clients/resources.ts';
 import { badInput } from '../../sdk/errors.ts';
 import type { OpenedSite } from '../open-site.ts';
@@ -36,6 +37,7 @@ export class StoreNode {
   #refusedAt: number | undefined;
   #isRefusing = false;
   #isNearlyFull = false;
+  #wasFull = false;
   #reportedJumpFrom: number | undefined;
 
   /** @throws StoreError, or LullError 'bad-input' if the folder cannot be used */
@@ -59,10 +61,20 @@ export class StoreNode {
       const status = this.#storage.status();
       throw 'reason' in status ? new StoreError(status.state, status.reason) : error;
     });
-    const report = () => this.emit({ kind: 'status', status: this.#status() });
-    this.#statusTimer = setInterval(report, statusEveryMs);
-    report();
+    this.#statusTimer = setInterval(() => void this.#report(), statusEveryMs);
+    await this.#report();
     return self;
+  }
+
+  async #report(): Promise<void> {
+    const status = this.#status();
+    // The kernel measures the disk rarely, and must know of new room before the operator is told.
+    if (this.#wasFull) {
+      const bus = this.#peer!.kernel.bus();
+      await Promise.all([blocksClient.refreshQuota(bus, {}), resourcesClient.measureDisk(bus, {})]);
+    }
+    this.#wasFull = status.state === 'full';
+    this.emit({ kind: 'status', status });
   }
 
   async #startPeer(opened: OpenedSite, quotaMiB: number): Promise<Peer['lull']['self']> {
@@ -73,28 +85,26 @@ export class StoreNode {
     await peer.lull.ready;
     const bus = peer.kernel.bus();
     unwrap(await resourcesClient.setLimits(bus, { storageMiB: quotaMiB }));
-    bus.watch(
-      blocksContract,
-      'usage',
-      ({ usedBytes, allowedBytes, objects, problem, clockJump }) => {
-        if (clockJump) this.#warnOfClockJump(clockJump);
-        if (problem !== '') {
-          this.#warnThrottled(problem);
-          if (!this.#isRefusing) this.#refusedAt = performance.now();
-        }
-        this.#isRefusing = problem !== '';
-        this.#isNearlyFull =
-          Math.max(usedBytes / allowedBytes, objects / manifestsMax) > warningThreshold;
-        if (usedBytes > warningThreshold * allowedBytes)
-          this.#warnThrottled(
-            `The store is running out of ${allowedBytes < quotaMiB * 2 ** 20 ? 'disk space' : 'quota'}, and may refuse data.`,
-          );
-        if (objects > warningThreshold * manifestsMax)
-          this.#warnThrottled(
-            `The store is nearing its limit of ${manifestsMax} objects, and may refuse data.`,
-          );
-      },
-    );
+    bus.watch(blocksContract, 'usage', ({ committed, allowedBytes, problem, clockJump }) => {
+      // Overdue data fills every store in the end, but makes room.
+      const { bytes: usedBytes, objects } = committed;
+      if (clockJump) this.#warnOfClockJump(clockJump);
+      if (problem !== '') {
+        this.#warnThrottled(problem);
+        if (!this.#isRefusing) this.#refusedAt = performance.now();
+      }
+      this.#isRefusing = problem !== '';
+      this.#isNearlyFull =
+        Math.max(usedBytes / allowedBytes, objects / manifestsMax) > warningThreshold;
+      if (usedBytes > warningThreshold * allowedBytes)
+        this.#warnThrottled(
+          `The store is running out of ${allowedBytes < quotaMiB * 2 ** 20 ? 'disk space' : 'quota'}, and may refuse data.`,
+        );
+      if (objects > warningThreshold * manifestsMax)
+        this.#warnThrottled(
+          `The store is nearing its limit of ${manifestsMax} objects, and may refuse data.`,
+        );
+    });
     bus.watch(namesContract, 'names', ({ names }) => this.emit({ kind: 'names', names }));
     return peer.lull.self;
   }

@@ -21,6 +21,10 @@ const crashes = new Set([
   0xc0000006,
 ]);
 
+/** LMDB's C code prints every failed write, without a line break. The store reports them itself. */
+export const withoutWriteErrors = (text: string): string =>
+  text.replaceAll(/Write error: .*? position \d+, size \d+/g, '');
+
 /**
  * Resolves when the process has ended, because the task is done or `signal` was aborted.
  * @throws StoreError, or LullError if the task is refused
@@ -34,7 +38,10 @@ export async function runStoreProcess(
   const child = fork(builtFile('terminal/store.js'), {
     // The user's own options, such as --inspect, may not suit a second process.
     execArgv: [],
-    stdio: ['ignore', 'inherit', 'inherit', 'ipc'],
+    stdio: ['ignore', 'inherit', 'pipe', 'ipc'],
+  });
+  child.stderr!.setEncoding('utf8').on('data', (text: string) => {
+    process.stderr.write(withoutWriteErrors(text));
   });
   const seen = new Set<StoreEvent['kind']>();
   let failure: StoreFailure | undefined;

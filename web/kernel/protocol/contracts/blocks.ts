@@ -225,6 +225,8 @@ export const blocksContract = contract({
       ),
     },
     ...releaseResources,
+    /** Measures the disk now, and not only at the next sweep. */
+    quota: { update: operation('local', empty, empty) },
     reservation: {
       /**
        * Reserves quota for the own data of the service `holder`. `usedBytes` count even if they do
@@ -567,6 +569,8 @@ export const blocksContract = contract({
       usedBytes: amount,
       allowedBytes: amount,
       objects: natural,
+      /** The part of these that would not make room for new data. */
+      committed: v.strictObject({ bytes: amount, objects: natural }),
       /** What is wrong with the store; '' if nothing is. */
       problem: text(300),
       /** A change of the date that holds up expiry. */

@@ -197,6 +197,8 @@ export const resourcesContract = contract({
         empty,
       ),
     },
+    /** Measures the disk now, and not only at the next poll. */
+    disk: { update: operation('local', empty, empty) },
     /** From the executor: how much time a worker has lost to other programs. */
     probes: {
       insert: operation(

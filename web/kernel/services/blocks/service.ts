@@ -35,17 +35,19 @@ export const blocksService: ServiceFactory<typeof blocksContract> = (context) =>
   const publishTimer = new Timer(scope, () => {
     const repairStatus = repair.status();
     const usage = store.usage();
+    const committed = store.committed();
     followHistory();
     context.tell(
       resourcesContract,
       'activity',
       'update',
-      { storedBytes: usage.usedBytes, evictableBytes: store.evictableBytes() },
+      { storedBytes: usage.usedBytes, evictableBytes: usage.usedBytes - committed.bytes },
       self.peer,
     );
     context.publish('stored', { usedBytes: usage.usedBytes, objects: usage.objects });
     context.publish('usage', {
       ...usage,
+      committed,
       ...(refusal !== '' && { problem: refusal }),
       clockJump: context.expiryClock.pendingJump(),
       durable: own.store() !== null,

@@ -80,6 +80,7 @@ class ResourcesService implements Service<typeof resourcesContract> {
         return {};
       },
     },
+    disk: { update: () => this.#measureDisk().then(() => ({})) },
     probes: {
       insert: (measurement) => {
         this.#foreignLoad.onProbe(measurement);
@@ -396,6 +397,7 @@ class ResourcesService implements Service<typeof resourcesContract> {
       before === undefined ||
       before.state !== offer.state ||
       before.reason !== offer.reason ||
+      before.storage.keeps !== offer.storage.keeps ||
       before.sandbox.workersAllowed !== offer.sandbox.workersAllowed;
     const { clock } = this.context.platform;
     const wait = this.#offeredAt + offerEveryMs - clock.now();
@@ -413,13 +415,16 @@ class ResourcesService implements Service<typeof resourcesContract> {
   }
 
   async #watchStorage(): Promise<void> {
-    const { platform, scope } = this.context;
-    do {
-      const { usedBytes, quotaBytes, refusesWrites = false } = await platform.storage.estimate();
-      this.#usedBytes = usedBytes;
-      this.#quotaBytes = quotaBytes;
-      this.#refusesWrites = refusesWrites;
-      this.#update();
-    } while (await scope.sleep(30_000));
+    do await this.#measureDisk();
+    while (await this.context.scope.sleep(30_000));
+  }
+
+  async #measureDisk(): Promise<void> {
+    const { storage } = this.context.platform;
+    const { usedBytes, quotaBytes, refusesWrites = false } = await storage.estimate();
+    this.#usedBytes = usedBytes;
+    this.#quotaBytes = quotaBytes;
+    this.#refusesWrites = refusesWrites;
+    this.#update();
   }
 }

@@ -14,7 +14,7 @@ export function createStoreHandlers(
   components: BlocksComponents,
 ): Pick<
   BlocksHandlers,
-  'manifests' | 'slices' | 'recodings' | 'holdings' | 'reservation' | 'copies' | 'backups'
+  'manifests' | 'slices' | 'recodings' | 'holdings' | 'quota' | 'reservation' | 'copies' | 'backups'
 > {
   const {
     platform,
@@ -130,6 +130,13 @@ export function createStoreHandlers(
       },
       update: (request, call) => {
         holdings.onUpdate(call.from, request);
+        return {};
+      },
+    },
+    quota: {
+      update: async () => {
+        await state.loaded;
+        await store.refreshQuota();
         return {};
       },
     },

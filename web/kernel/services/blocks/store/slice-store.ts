@@ -12,7 +12,7 @@ import { manifestsPerBatch, type EvictionPolicy } from './eviction-order.ts';
 import { leafHash } from '../coding/leaf-hash.ts';
 import { parseManifest, parseRecoding } from '../coding/manifest-codec.ts';
 import type { ObjectCatalog } from './object-catalog.ts';
-import { capacityOf } from './headroom.ts';
+import { capacityOf, type Amount } from './headroom.ts';
 import { Occupancy, type Payer } from './occupancy.ts';
 import { nothingReleased, type ObjectOrigin, type RetentionPolicy } from './retention-policy.ts';
 import { orphanMs, OrphanSlices } from './orphan-slices.ts';
@@ -84,7 +84,8 @@ export class SliceStore {
   }
 
   limit = (bytes: number): void => this.#quota.limit(bytes);
-  evictableBytes = (): number => this.#space.evictableBytes();
+  refreshQuota = (): Promise<void> => this.#quota.refresh().then(this.changed);
+  committed = (): Amount => this.#space.committed();
   checkHeadroom = (bytes: number, payer: Payer, urgency: Urgency): Outcome<void> =>
     this.#space.checkHeadroom(bytes, payer, urgency);
   reserve = (holder: string, used: number, requested: number): Promise<number> =>

@@ -44,10 +44,11 @@ export class SpaceAllocator {
     });
   }
 
-  /** Cached copies, abandoned uploads, and the data of evictable jobs and files. */
-  evictableBytes(): number {
-    const committed = this.index.occupancy.committed().bytes + this.index.quota.reservedBytes;
-    return Math.max(0, this.index.quota.usage().usedBytes - committed);
+  /** All but cached copies, abandoned uploads, and the data of evictable jobs and files. */
+  committed(): Amount {
+    const { occupancy, quota } = this.index;
+    const { bytes, objects } = occupancy.committed();
+    return { bytes: Math.min(quota.usage().usedBytes, bytes + quota.reservedBytes), objects };
   }
 
   /** The user's own data may fill the store. Fault: 'storage'. */
