@@ -65,8 +65,9 @@ test('a dropped file gets a link, under which somebody else sees and saves it', 
   await page.shows('This tab stores nothing for others while it is not donating.');
   const files = [new File([text], 'tides.txt', { type: 'text/plain' })];
   fireEvent.drop(document, { dataTransfer: { types: ['Files'], files } });
+  const life = 'for 14 days, then while there is room';
   const name = expect.stringMatching(/^tides\.txt/);
-  await showsRows(page, 'My objects', [[name, '500 B', expect.anything(), 'in 14 days']]);
+  await showsRows(page, 'My objects', [[name, '500 B', expect.anything(), `kept ${life}`]]);
   await page.part('region', 'Space').find('img', /^[5-9]\d\d B, of 230 MB allowed/);
   const link = (await copiedBy(page.part('table', 'My objects'), 'Copy link'))!;
   expect(await uploads.find('link', 'tides.txt')).toHaveProperty('href', link);
@@ -74,19 +75,34 @@ test('a dropped file gets a link, under which somebody else sees and saves it', 
   await uploads.stopsShowing('tides.txt');
 
   page = openPage(net, donor, '/data');
-  await showsRows(page, 'Stored for others', [[name, owner.lull.self.name, '500 B']]);
+  await showsRows(page, 'Stored for others', [[owner.lull.self.name, '1', '500 B']]);
+  expect(page.part('region', 'Stored for others').text).not.toMatch(/tides|Save/);
   await page.shows('1 object of 1 person, 500 B in this browser');
   await page.fill('Open a reference', link.slice(0, -1));
   await page.click('Open');
   await page.shows('No reference found.');
   await page.fill('Open a reference', link);
   await page.click('Open');
-  await page.shows(`500 B, uploaded by ${owner.lull.self.name}, expires in 14 days`);
+  await page.shows(`500 B, uploaded by ${owner.lull.self.name}, kept ${life}`);
   expect(await copiedBy(page, 'Copy link')).toBe(link);
   expect(await copiedBy(page, 'Copy reference')).toBe(link.slice(-64));
   expect(await page.download('Save')).toBe(text);
   await page.click('Hide');
   await page.stopsShowing('The file was saved.');
+});
+
+test("a donor drops one user's data, which repair does not bring back", async () => {
+  const net = await TestNetwork.open('drop', { groups: 1, size: 3 });
+  const [owner, donor, other] = [net.tabs[0]!, net.tabs[1]!, net.tabs[2]!];
+  await net.settle(owner.lull.put('tide', { name: 'a.txt' }));
+  await net.settle(other.lull.put('ebb', { name: 'b.txt' }));
+  const page = openPage(net, donor, '/data');
+  await page.shows('2 objects of 2 people');
+  await page.click(`Drop the data of ${owner.lull.self.name}`);
+  await page.part('dialog').click('Drop');
+  await page.shows('1 object of 1 person');
+  await net.clock.advance(120_000);
+  await showsRows(page, 'Stored for others', [[other.lull.self.name, '1', '3 B']]);
 });
 
 test('files are listed ten to a page, the last to expire first, and apart from job code', async () => {

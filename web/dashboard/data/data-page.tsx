@@ -1,10 +1,8 @@
 // The Data page: storage use, uploads, the user's objects, and the objects stored for others.
 import { useCallback, useMemo } from 'react';
-import { nameOf } from '../../kernel/lib/identity/generated-names.ts';
 import { RingGauge } from './ring-gauge.tsx';
 import { EmptyState, PeerName, Skeleton } from '../components/widgets.tsx';
 import { DeleteSelected, useSelection } from '../components/deletion.tsx';
-import { TableHead } from '../components/table-head.tsx';
 import { useDeps, useSnapshot } from '../shell/deps.ts';
 import { Heading, Link } from '../shell/router.tsx';
 import { Notice } from '../shell/shell.tsx';
@@ -14,6 +12,9 @@ import { CellLegend, healthStatusOfObject } from './health-cells.tsx';
 import { dataPageHeading } from './object-health-status.ts';
 import type { ObjectListing, ObjectInfo } from '../sources/object-source.ts';
 import { ObjectTable } from './object-table.tsx';
+import { OwnerTotals } from './owner-totals.tsx';
+import { StoredForOthers } from './stored-for-others.tsx';
+import { useStoredObjects, useStoreKind } from './use-stored-objects.ts';
 import { DropTarget, UploadButton, UploadCard } from './upload-card.tsx';
 import { useUploads } from './upload-queue.ts';
 import { usePolled, type Polled } from '../shell/use-polled.ts';
@@ -21,20 +22,12 @@ import { useWallClock } from '../shell/use-wall-clock.ts';
 import {
   formatPersistence,
   formatForgery,
-  formatStoredSummary,
   storageRemedyOf,
   formatRepair,
   sumByOwner,
-  type StoreKind,
 } from './storage-messages.ts';
 
 const ownObjectsMax = 1_000;
-const storedObjectsMax = 5_000;
-/** There may be thousands of results, and their totals need not be exact at every moment. */
-const storedPollMs = 8_000;
-const ownersShown = 8;
-
-const levelRank = { unreadable: 0, bare: 1, thin: 2, whole: 3 } as const;
 
 export function DataPage() {
   const mine = useOwnObjects();
@@ -49,8 +42,8 @@ export function DataPage() {
         <div>
           <Heading title="Data">{dataPageHeading(levels)}</Heading>
           <p className="mute">
-            Files are split into slices and stored in other people’s browsers. Anyone with the link
-            can read a file, so upload nothing secret.
+            Files are stored unencrypted in other people’s browsers. Anyone in this network can find
+            and read them, even without a link, so upload nothing secret.
           </p>
         </div>
         <UploadButton />
@@ -89,23 +82,6 @@ function useOwnObjects(): Polled<ObjectListing> {
     // oxlint-disable-next-line react/exhaustive-deps -- a finished upload triggers a refresh
   }, [objects, lull, put]);
   return usePolled(load, 1_500);
-}
-
-function useStoredObjects(of: 'mine' | 'kept'): Polled<ObjectListing> {
-  const { objects, lull } = useDeps();
-  const load = useCallback(async () => {
-    await lull.ready;
-    return objects.list(of, storedObjectsMax);
-  }, [objects, lull, of]);
-  return usePolled(load, storedPollMs);
-}
-
-function useStoreKind(): StoreKind {
-  const broken = useSnapshot(
-    (snapshot) => snapshot.storageError !== '' || snapshot.storageClosed !== '',
-  );
-  const durable = useSnapshot((snapshot) => snapshot.storageUsage?.durable ?? true);
-  return durable ? 'own' : broken ? 'none' : 'second';
 }
 
 /** Reports a full disk or storage that the browser refuses, with the remedy. */
@@ -276,135 +252,5 @@ function MyResults() {
     () => sumByOwner(value?.objects.filter(({ name }) => name === '') ?? []),
     [value],
   );
-  return sums.length === 0 ? null : <ResultTotals sums={sums} />;
-}
-
-function StoredForOthers() {
-  const store = useStoreKind();
-  const { value, error } = useStoredObjects('kept');
-  const parts = useMemo(() => (value === null ? null : summarize(value.objects)), [value]);
-  return (
-    <section className="card stack" aria-label="Stored for others">
-      <div className="between">
-        <h2>Stored for others</h2>
-        {parts === null || parts.all === 0 ? null : (
-          <span className="sm mute">
-            {formatStoredSummary(
-              parts.all,
-              value?.more === true,
-              parts.owners,
-              parts.heldHereBytes,
-            )}
-          </span>
-        )}
-      </div>
-      {error === '' ? null : <p className="sm wrong">Could not list the objects: {error}</p>}
-      {parts === null ? (
-        error === '' ? (
-          <Skeleton lines={2} label="Loading stored objects" />
-        ) : null
-      ) : parts.all === 0 ? (
-        <NothingStored store={store} />
-      ) : (
-        <>
-          {parts.named.length === 0 ? null : (
-            <ObjectTable objects={parts.named} label="Files stored for others" from />
-          )}
-          {parts.results.length === 0 ? null : <ResultTotals sums={parts.results} />}
-        </>
-      )}
-    </section>
-  );
-}
-
-function summarize(objects: readonly ObjectInfo[]) {
-  return {
-    all: objects.length,
-    owners: new Set(objects.map(({ by }) => by)).size,
-    heldHereBytes: objects.reduce((sum, { heldHereBytes }) => sum + heldHereBytes, 0),
-    named: objects
-      .filter(({ name }) => name !== '')
-      .toSorted(
-        (a, b) =>
-          levelRank[healthStatusOfObject(a).level] - levelRank[healthStatusOfObject(b).level] ||
-          b.expires - a.expires ||
-          (a.id < b.id ? -1 : 1),
-      ),
-    results: sumByOwner(objects.filter(({ name }) => name === '')),
-  };
-}
-
-function NothingStored({ store }: { store: StoreKind }) {
-  const donating = useSnapshot((snapshot) => snapshot.resources?.value.donating ?? false);
-  if (store !== 'own') {
-    return (
-      <EmptyState
-        title={
-          store === 'second'
-            ? 'Another tab of this browser stores the data.'
-            : 'This window stores nothing for others.'
-        }
-      />
-    );
-  }
-  return donating ? (
-    <EmptyState title="Nothing yet.">
-      <p className="mute sm">
-        Slices of other people’s files and results are stored here as needed.
-      </p>
-    </EmptyState>
-  ) : (
-    <EmptyState title="This tab stores nothing for others while it is not donating.">
-      <p className="mute sm">
-        <Link to="/">Start donating</Link> to store slices of other people’s files and results.
-      </p>
-    </EmptyState>
-  );
-}
-
-/** Job results have no name and number in the thousands, so they get one row per user. */
-function ResultTotals({ sums }: { sums: ReturnType<typeof sumByOwner> }) {
-  const self = useSnapshot((snapshot) => snapshot.self?.identity);
-  const shown = sums.slice(0, ownersShown);
-  const rest = sums.slice(ownersShown);
-  const total = (of: typeof sums) => ({
-    objects: of.reduce((sum, { objects }) => sum + objects, 0),
-    heldHereBytes: of.reduce((sum, { heldHereBytes }) => sum + heldHereBytes, 0),
-    short: of.reduce((sum, { short }) => sum + short, 0),
-  });
-  const lines = [
-    ...shown.map((sum) => ({ ...sum, label: sum.by === self ? 'you' : nameOf(sum.by) })),
-    ...(rest.length === 0
-      ? []
-      : [
-          {
-            ...total(rest),
-            by: 'rest',
-            label: plural(rest.length, 'other person', 'other people'),
-          },
-        ]),
-  ];
-  return (
-    <table className="sums" aria-label="Job results by uploader">
-      <TableHead
-        columns={['Job results from', ['Objects', 'num'], ['Stored here', 'num wide'], 'Health']}
-      />
-      <tbody>
-        {lines.map(({ by, label, objects, heldHereBytes, short }) => (
-          <tr key={by}>
-            <td className="nowrap">{label}</td>
-            <td className="num">{count(objects)}</td>
-            <td className="num wide">{bytes(heldHereBytes)}</td>
-            <td>
-              {short === 0 ? (
-                'all online'
-              ) : (
-                <span className="waits">{plural(short, 'lacks a copy', 'lack a copy')}</span>
-              )}
-            </td>
-          </tr>
-        ))}
-      </tbody>
-    </table>
-  );
+  return sums.length === 0 ? null : <OwnerTotals sums={sums} heading="Job results from" />;
 }

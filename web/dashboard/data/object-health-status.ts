@@ -156,6 +156,16 @@ export function dataPageHeading(levels: readonly HealthLevel[] | null): string {
   return `${of(levels.length)} ${levels.length === 1 ? 'is' : 'are'} safely stored`;
 }
 
+/** How long an object stays: 'expires in 13 days', or 'kept for 13 days, then while there is room'. */
+export function formatRetention(
+  { expires, softExpiry }: { readonly expires: number; readonly softExpiry?: true | undefined },
+  now: number,
+): string {
+  const left = formatExpiresIn(expires - now);
+  if (!softExpiry) return `expires ${left}`;
+  return `kept ${expires > now ? `${left.replace('in', 'for')}, then ` : ''}while there is room`;
+}
+
 /** 'in 20 min', 'in 31 h', 'in 13 days'. */
 export function formatExpiresIn(leftMs: number): string {
   if (leftMs <= 0) return 'now';

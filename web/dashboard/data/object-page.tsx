@@ -10,7 +10,7 @@ import { otherNetworkHint } from '../formatting/network-names.ts';
 import { useDownload } from './download-store.ts';
 import { DownloadButton, DownloadOutcome, hasDownloadOutcome } from './download-button.tsx';
 import { CellLegend, SliceCells, healthStatusOfObject } from './health-cells.tsx';
-import { formatExpiresIn, riskExplanation, formatRisk } from './object-health-status.ts';
+import { formatRetention, riskExplanation, formatRisk } from './object-health-status.ts';
 import type { ObjectLookup } from '../sources/object-source.ts';
 import { OpenReference } from './upload-card.tsx';
 import { pathOfObject, objectDisplayName } from '../formatting/object-names.ts';
@@ -50,7 +50,7 @@ export function ObjectPage({ id }: { id: string }) {
             <EmptyState title={error}>
               <p className="mute sm">
                 {isId
-                  ? `The object may have expired, or none of its holders is online. This page keeps looking. ${otherNetworkHint(profile.network)}`
+                  ? `The object may have been removed, or none of its holders is online. This page keeps looking. ${otherNetworkHint(profile.network)}`
                   : 'The link may have been cut off when it was copied.'}
               </p>
             </EmptyState>
@@ -78,8 +78,7 @@ function ObjectDetails({ object }: { object: ObjectLookup }) {
           <Heading title={name}>{name}</Heading>
           <p className="mute">
             {mediaTypeLabel(object.type)}, {bytes(object.size)}, uploaded by{' '}
-            <PeerName identity={object.by} self={own} />, expires{' '}
-            {formatExpiresIn(object.expires - now)}
+            <PeerName identity={object.by} self={own} />, {formatRetention(object, now)}
           </p>
         </div>
         <div className="actions">

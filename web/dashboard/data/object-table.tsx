@@ -1,5 +1,4 @@
 import { useId } from 'react';
-import { nameOf } from '../../kernel/lib/identity/generated-names.ts';
 import { Link } from '../shell/router.tsx';
 import { bytes } from '../../data/text/format.ts';
 import { CopyLinkButton } from './copy-link-button.tsx';
@@ -8,7 +7,7 @@ import { usePager } from '../components/pager.tsx';
 import { useDownload } from './download-store.ts';
 import { DownloadButton, DownloadOutcome, hasDownloadOutcome } from './download-button.tsx';
 import { HealthCells } from './health-cells.tsx';
-import { formatExpiresIn } from './object-health-status.ts';
+import { formatRetention } from './object-health-status.ts';
 import type { ObjectInfo } from '../sources/object-source.ts';
 import { pathOfObject, objectDisplayName } from '../formatting/object-names.ts';
 import { useWallClock } from '../shell/use-wall-clock.ts';
@@ -17,15 +16,13 @@ import { TableHead } from '../components/table-head.tsx';
 
 const pageRows = 10;
 
-/** A paged table of objects. `from` adds the uploader and the bytes stored here. */
+/** A paged table of objects. */
 export function ObjectTable({
   objects,
-  from = false,
   label,
   selection,
 }: {
   objects: readonly ObjectInfo[];
-  from?: boolean;
   label: string;
   selection?: Selection;
 }) {
@@ -38,16 +35,15 @@ export function ObjectTable({
         <TableHead
           columns={[
             ['Name', 'object-name'],
-            ...(from ? [['From', 'wide from-col'] as const] : []),
-            [from ? 'Stored here' : 'Size', 'num wide'],
+            ['Size', 'num wide'],
             ['Online now', 'health-col'],
-            ['Expires', 'wide expires-col'],
+            ['Stays', 'wide expires-col'],
             { unseen: 'Actions', className: 'object-actions' },
           ]}
         />
         <tbody>
           {objects.slice(first, end).map((object) => (
-            <Row key={object.id} object={object} from={from} now={now} selection={selection} />
+            <Row key={object.id} object={object} now={now} selection={selection} />
           ))}
         </tbody>
       </table>
@@ -58,12 +54,10 @@ export function ObjectTable({
 
 function Row({
   object,
-  from,
   now,
   selection,
 }: {
   object: ObjectInfo;
-  from: boolean;
   now: number;
   selection: Selection | undefined;
 }) {
@@ -89,18 +83,17 @@ function Row({
               <span className="narrow-only">
                 {' · '}
                 {bytes(object.size)}
-                {from ? ` · from ${nameOf(object.by)}` : ''} · expires{' '}
-                {formatExpiresIn(object.expires - now)}
+                {' · '}
+                {formatRetention(object, now)}
               </span>
             </span>
           </Selectable>
         </td>
-        {from ? <td className="mute nowrap wide">{nameOf(object.by)}</td> : null}
-        <td className="num wide">{bytes(from ? object.heldHereBytes : object.size)}</td>
+        <td className="num wide">{bytes(object.size)}</td>
         <td className="health-cell">
           <HealthCells object={object} />
         </td>
-        <td className="mute nowrap wide">{formatExpiresIn(object.expires - now)}</td>
+        <td className="mute sm wide">{formatRetention(object, now)}</td>
         <td className="object-actions">
           <DownloadButton object={target} describedBy={id} />
           {/* The progress bar replaces both buttons, so that the columns do not shift. */}
@@ -111,7 +104,7 @@ function Row({
       </tr>
       {hasDownloadOutcome(download) ? (
         <tr className="outcome">
-          <td colSpan={from ? 6 : 5}>
+          <td colSpan={5}>
             <DownloadOutcome object={target} />
           </td>
         </tr>

@@ -103,7 +103,7 @@ export function UploadCard() {
           </svg>
           <p className="wide-only">Drop files anywhere on this page</p>
           <p className="mute sm">
-            Each file gets a link that anyone in this network can open, and is stored for 14 days.
+            Each file gets a link, and is stored for 14 days, and then while there is room.
           </p>
         </div>
       ) : (

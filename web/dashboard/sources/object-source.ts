@@ -1,7 +1,7 @@
 // Queries the kernel about objects, and returns plain values to the components.
-import { isHex64, objectId, type ObjectId } from '../../kernel/lib/ids.ts';
+import { isHex64, objectId, type IdentityId, type ObjectId } from '../../kernel/lib/ids.ts';
 import { blocksClient } from '../../kernel/clients/blocks.ts';
-import type { blocksContract } from '../../kernel/protocol/contracts/blocks.ts';
+import { objectsDroppedMax, type blocksContract } from '../../kernel/protocol/contracts/blocks.ts';
 import type { ReplyOf } from '../../kernel/protocol/contract.ts';
 import type { Bus } from '../../kernel/service.ts';
 import type { ObjectRef } from '../../client/api/types.ts';
@@ -9,6 +9,9 @@ import { unwrap } from '../../kernel/lib/outcome.ts';
 
 type Page = ReplyOf<typeof blocksContract, 'objects', 'query'>;
 export type ObjectInfo = Page['objects'][number];
+
+/** A result is stored by the donor that computed it, but belongs to its job's submitter. */
+export const ownerOfObject = ({ job, by }: ObjectInfo): IdentityId => job?.owner ?? by;
 
 export interface SliceHealth {
   /** Any k slices restore a segment; k = 1 means full copies. */
@@ -33,6 +36,8 @@ export interface ObjectListing {
 export interface ObjectSource {
   /** At most `max` of the user's objects, or of those stored for others. */
   list(of: 'mine' | 'kept', max: number, named?: boolean): Promise<ObjectListing>;
+  /** Deletes what this browser stores for `owner`, and refuses it while the page is open. */
+  dropAllOf(owner: string): Promise<void>;
   /** Looks up any object in the network by its id. */
   look(id: string): Promise<ObjectLookup>;
   /** The reference that the SDK accepts for the object. */
@@ -77,7 +82,7 @@ export function objectSource(bus: () => Bus): ObjectSource {
     const found = await blocksClient.getManifest(bus(), { id }, { timeoutMs: lookupTimeoutMs });
     return { id, manifest: unwrap(found).body.manifest };
   };
-  return {
+  const source: ObjectSource = {
     async list(of, max, named = false) {
       const objects: ObjectInfo[] = [];
       let next: Page['next'] = null;
@@ -94,6 +99,14 @@ export function objectSource(bus: () => Bus): ObjectSource {
         next = page.next;
       } while (next !== null && objects.length < max);
       return { objects: named ? await withRemoteHealth(objects) : objects, more: next !== null };
+    },
+    async dropAllOf(owner) {
+      const { objects } = await source.list('kept', Infinity);
+      const ids = objects.flatMap((object) => (ownerOfObject(object) === owner ? [object.id] : []));
+      for (let at = 0; at < ids.length; at += objectsDroppedMax)
+        unwrap(
+          await blocksClient.banObjects(bus(), { ids: ids.slice(at, at + objectsDroppedMax) }),
+        );
     },
     async reference(text) {
       const { id, manifest } = await manifestOf(text);
@@ -116,9 +129,10 @@ export function objectSource(bus: () => Bus): ObjectSource {
     async look(text) {
       const { id, manifest } = await manifestOf(text);
       const held = await healthOf(id);
-      const { name, type, size, expires, by } = manifest;
+      const { name, type, size, expires, softExpiry, by } = manifest;
       const { copies: _, ...health } = unwrap(held).body;
-      return { id, name, type, size, expires, by, ...health };
+      return { id, name, type, size, expires, softExpiry, by, ...health };
     },
   };
+  return source;
 }

@@ -33,7 +33,7 @@ const knownOwnerOf = ({ job, by, type = '' }: ObjectOrigin): IdentityId | undefi
 
 export class Blocklist {
   #denied = nothingDenied;
-  /** States that later ones have replaced, oldest first. */
+  /** States that later ones have replaced, and what the user has dropped, oldest first. */
   readonly #obsolete = new Set<ObjectId>();
   /** The objects that denied jobs name, with the jobs' submitters. */
   readonly #banned = new Map<ObjectId, IdentityId>();
@@ -125,7 +125,7 @@ export class Blocklist {
 
   checkNotObsolete(id: ObjectId): void {
     if (this.#obsolete.has(id))
-      throw new FaultError('refused', 'The object is no longer stored: its item has progressed.');
+      throw new FaultError('refused', 'This store has dropped the object.');
   }
 
   checkNotBundled(id: ObjectId): void {
