@@ -89,13 +89,12 @@ test('only a submitter whose output was delivered releases its job', async () =>
   expect([await mayGo(false), await mayGo(true)]).toEqual([false, true]);
 });
 
-test('lull status warns of a near expiry, until lull extend moves it', async () => {
+test('lull extend moves the date of a job that has outlasted it', async () => {
   const dayMs = 86_400_000;
   const { lull, network } = await terminalWith({ 'job.mjs': 'export default (n) => n' });
   const id = (await lull('map', 'job.mjs', '--range', '0..2', '--detach')).stdout.trim();
   await lull('results', id);
-  network.skip(13 * dayMs);
-  expect((await lull('status', id)).stderr).toContain('expires');
+  network.skip(16 * dayMs);
   const expiresAt = Date.now() + 40 * dayMs;
   await lull('extend', id, '--expires', new Date(expiresAt).toISOString());
   const { stdout, stderr } = await lull('status', id);
@@ -143,6 +142,7 @@ test('an expiry ends the waits of the terminal and the gateway with that word', 
     code,
     inputs: { items: [{}] },
     open: true,
+    expiresAt: new Date(Date.now() + 14 * 86_400_000),
   });
   const response = await get(`/jobs/${job.id}/results`);
   const write = async () => {

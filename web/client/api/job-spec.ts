@@ -390,7 +390,8 @@ export const jobOptions = {
   },
   expiresAt: {
     ...date,
-    description: 'When the job and its results are deleted. Default: in 14 days.',
+    description:
+      'When the job and its results are deleted. Default: they stay for 14 days, and then while there is room.',
     flag: {
       usage: '--expires <date>',
       parse: (raw) => (/^\d{4}-/.test(raw) && Date.parse(raw) ? new Date(raw) : raw),
@@ -405,7 +406,7 @@ export const jobOptions = {
       schema: integer(1, limits.jobLifeMsMax).schema,
       expected: `a positive number of days, up to ${lifeDaysMax}`,
       placeholder: String(limits.jobLifeMsDefault / dayMs),
-      hint: `The job and its results are then deleted everywhere. ${lifeDaysMax} days at most.`,
+      hint: `The job and its results are then deleted everywhere. ${lifeDaysMax} days at most. If this is empty, they stay for two weeks, and then while there is room.`,
     },
   },
 } as const satisfies OptionsOf<Omit<JobSpec, 'signal'>>;

@@ -52,17 +52,20 @@ export interface JobSnapshot {
   readonly closable: boolean;
   /**
    * Notes on what was omitted from the input table or read as text. Set once `ready` resolves, on
-   * the page that submitted the job. In its last days, also a warning of its expiry.
+   * the page that submitted the job.
    */
   readonly notes: readonly string[];
   /** What each of `notes` is about. */
-  readonly noteKinds: readonly ('input' | 'expiry')[];
+  readonly noteKinds: readonly 'input'[];
   /** Who submitted the job. Only this identity may pause, resume or cancel it. */
   readonly submitter: IdentityId;
   readonly hasReduce: boolean;
   /** By the submitter's clock, in ms since 1970. */
   readonly createdAt: number;
-  /** In ms since 1970. The job and its results are deleted a day later, unless it is extended. */
+  /**
+   * In ms since 1970. If its submitter chose the date, the job is deleted a day later. Otherwise it
+   * then stays until a full store needs the room.
+   */
   readonly expiresAt: number;
 }
 

@@ -108,6 +108,7 @@ export interface StorageUse {
 export interface PutOptions {
   readonly name?: string;
   readonly type?: string;
+  /** When the file is deleted. By default it stays for 14 days, and then while there is room. */
   readonly expiresAt?: Date;
   readonly signal?: AbortSignal;
   readonly onProgress?: (doneBytes: number, allBytes: number) => void;

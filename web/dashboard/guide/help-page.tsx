@@ -75,7 +75,7 @@ const SubmitterHelp = () => (
     </Answer>
     <Answer to="Can I close the tab?">
       Yes, once the job’s page says so. Find the job again under <Link to="/jobs">Jobs</Link> in the
-      same browser. Results are kept for two weeks by default.
+      same browser. By default, results are kept for two weeks, and then while there is room.
     </Answer>
   </Topic>
 );

@@ -94,17 +94,16 @@ test('a cancelled job’s results can be downloaded, also after a reload', async
   await reloaded.shows(`The file has only ${rows.length} of`);
 });
 
-test('a job warns of its expiry, and one click extends it', async () => {
+test('a job stays after its default date, and one click extends it', async () => {
   const net = await openGroup('expiry');
   const job = await net.map(2);
   await net.settle(job.done);
-  const { expiresAt } = job;
-  net.clock.skip(12 * 86_400_000);
-  const page = openPage(net, net.tabs[0]!, `/jobs/${job.id}`);
-  await page.shows('and will be deleted with its results');
-  await page.part('region', 'Result storage').click('Keep two weeks longer');
-  await page.eventually(() => expect(document.body.textContent).not.toContain('will be deleted'));
-  expect(job.expiresAt).toBe(expiresAt + 14 * 86_400_000);
+  net.clock.skip(16 * 86_400_000);
+  const card = openPage(net, net.tabs[0]!, `/jobs/${job.id}`).part('region', 'Result storage');
+  await card.shows('Stored while there is room');
+  await card.click('Keep two weeks longer');
+  await card.shows('Stored at least until');
+  expect(job.expiresAt).toBeGreaterThan(net.clock.wall() + 13 * 86_400_000);
 });
 
 test('an open job accepts input on its page, and finishes when it is closed there', async () => {

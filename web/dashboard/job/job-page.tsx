@@ -42,7 +42,6 @@ import { TimelineCard } from '../timeline/timeline-card.tsx';
 import { AnomaliesCard } from '../usage/anomalies-card.tsx';
 import { StatementCard } from '../usage/statement-card.tsx';
 import { InputNotes } from './status/input-notes.tsx';
-import { ExpiryNotice } from './status/expiry-notice.tsx';
 import { hasLocalWork } from '../../kernel/lib/jobs/item-counts.ts';
 
 export function JobPage({ id }: { id: string }) {
@@ -203,7 +202,6 @@ function FoundJob({ job }: { job: Job }) {
         <JobActions job={job} mine={mine} />
       </div>
       <FirstJobNextSteps job={job} />
-      <ExpiryNotice job={job} mine={mine} />
       <InputNotes job={job} />
       {isLoading ? null : (
         <StatusNotice

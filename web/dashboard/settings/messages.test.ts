@@ -29,7 +29,7 @@ test('switching identity explains what happens to the old jobs and key', () => {
   const [from, to] = ['12'.repeat(32), '34'.repeat(32)] as const;
   expect(identitySwitchMessages(from, to, 0)[0]).toContain(`reload as ${nameOf(to)}`);
   expect(identitySwitchMessages(from, to, 0)[1]).toContain(
-    `Jobs of ${nameOf(from)} and their results stay in the network until they expire`,
+    `Jobs of ${nameOf(from)} and their results stay in the network as before`,
   );
   expect(identitySwitchMessages(from, to, 1)[1]).toContain(
     `1 job of ${nameOf(from)} is not finished. It continues without you`,

@@ -20,8 +20,8 @@ export function identitySwitchMessages(
   return [
     `All tabs of this browser reload as ${after}, and lose any work that they have not sent yet.`,
     unfinished === 0
-      ? `Jobs of ${before} and their results stay in the network until they expire, but only ${before} can change them or accept their results.`
-      : `${plural(unfinished, 'job')} of ${before} ${unfinished === 1 ? 'is' : 'are'} not finished. ${unfinished === 1 ? 'It continues' : 'They continue'} without you, and the results are kept until they expire; only ${before} can change them or accept the results.`,
+      ? `Jobs of ${before} and their results stay in the network as before, but only ${before} can change them or accept their results.`
+      : `${plural(unfinished, 'job')} of ${before} ${unfinished === 1 ? 'is' : 'are'} not finished. ${unfinished === 1 ? 'It continues' : 'They continue'} without you, and the results are kept as before; only ${before} can change them or accept the results.`,
     `The key of ${before} stays in this browser, under Settings, until you remove it. Clearing the browser’s data removes it too, so export it if it has jobs.`,
   ];
 }

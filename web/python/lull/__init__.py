@@ -39,7 +39,7 @@ from lull._jobs.results import Results
 from lull._options.front_ends import LOCAL_MAP, MAP
 from lull._options.inputs import Inputs
 from lull._options.options import Options
-from lull._progress.display import show_expiry, showing_uploads
+from lull._progress.display import showing_uploads
 from lull._progress.job_links import show_link
 from lull._receiving.receiver import Receiver
 from lull._shipping.session import Session
@@ -155,7 +155,8 @@ def job(id: str, *, outputs: Any = None, strict: bool = True, unpickle: bool = F
     files = {"strict": strict} if outputs is None else {"outputs": outputs, "strict": strict}
     session = Session(Options(MAP, {**files, "unpickle": unpickle}), current_gateway())
     found = Job(id, receiver=Receiver(session))
-    show_expiry(found.status())
+    # A wrong id must fail here, and not at the job's first use.
+    found.status()
     return found
 
 

@@ -57,15 +57,6 @@ def test_a_job_can_be_extended(manual):
         job.extend(7)
 
 
-def test_a_near_expiry_is_shown_once(echo, capsys):
-    job = lull.submit(abs, [0])
-    echo.until(lambda: job.status()["state"] == "done")
-    echo.call("skip", 12 * DAY_MS)
-    echo.until(lambda: echo.call("advance", 1000) or job.status().get("notes"))
-    assert lull.job(job.id).results() == lull.job(job.id).results() == [0]
-    assert capsys.readouterr().err.count("The job expires on") == 1
-
-
 def test_a_pool_outlasts_weeks_of_sleep_but_expiry_ends_every_wait(manual):
     def oversleep():
         # Sooner than the gateway can extend its jobs again.
@@ -76,7 +67,7 @@ def test_a_pool_outlasts_weeks_of_sleep_but_expiry_ends_every_wait(manual):
     with lull.Pool() as pool:
         first, second = (pool.apply_async(abs, [n]) for n in range(2))
         calls = sent(manual, 2)
-        job = lull.submit(abs, [0])
+        job = lull.submit(abs, [0], expiresAt=datetime.datetime.now() + datetime.timedelta(days=14))
         manual.call("skip", 20 * DAY_MS)
         manual.deliver(calls, encoded(0, 0))
         assert first.get(120) == 0

@@ -103,7 +103,10 @@ export const jobCommands = [
   defineJobCommand('resume', 'Resume a paused job'),
   defineJobCommand('cancel', 'Stop a job for good, and keep its finished results'),
   defineJobCommand('extend', 'Keep a job and its results for longer', ['lull extend $JOB'], {
-    Job: { '--expires <date>': 'The new expiry, at most 90 days ahead. Default: in 14 days.' },
+    Job: {
+      '--expires <date>':
+        'The date until which it is kept, at most 90 days ahead. Default: in 14 days.',
+    },
   }),
   defineJobCommand(
     'retry',

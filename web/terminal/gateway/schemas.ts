@@ -101,9 +101,9 @@ const status: PropertiesOf<JobStatusReport> = {
   others: integer('Members of the network besides the gateway.'),
   notes: list(
     text(),
-    'Warnings: about the input table, a near expiry, or a new job that only the gateway has. Absent if there are none.',
+    'Warnings: about the input table, or a new job that only the gateway has. Absent if there are none.',
   ),
-  noteKinds: list(text(), 'For each of `notes`: `input`, `expiry` or `sole-copy`.'),
+  noteKinds: list(text(), 'For each of `notes`: `input` or `sole-copy`.'),
   advice: text(
     "Only from GET /jobs/{id}: the job's largest loss of time and its remedy. Absent if there is none.",
   ),

@@ -231,8 +231,6 @@ class JobRunner {
   control(command: JobCommand): Promise<number> {
     return this.#unlessInterrupted(async () => {
       const job = (this.#job = await this.net.find(command.id));
-      if (!command.quiet && (command.kind === 'status' || command.kind === 'results'))
-        for (const note of job.notes) this.#report(note);
       switch (command.kind) {
         case 'results':
           if (

@@ -3,7 +3,7 @@ import { bytes, count } from '../../data/text/format.ts';
 import type { Job, StorageUse } from '../../client/api/types.ts';
 import type { ListCommand } from '../commands/jobs.ts';
 import { localTime, statusLine } from '../output/job-status.ts';
-import { exitCodes, stderrReporter, withNet, type CommandContext } from '../command-context.ts';
+import { exitCodes, withNet, type CommandContext } from '../command-context.ts';
 import { formatColumns } from '../output/text-table.ts';
 import { doneCount, totalCount } from '../../kernel/lib/jobs/item-counts.ts';
 
@@ -15,9 +15,6 @@ export function listJobs(command: ListCommand, context: CommandContext): Promise
         ? jobs.map((job) => statusLine(job, net)).join('')
         : tableOf(jobs, await net.storage()),
     );
-    if (!command.quiet)
-      for (const { id, notes } of jobs)
-        for (const note of notes) stderrReporter(context)(`${id}: ${note}`);
     return exitCodes.success;
   });
 }
@@ -33,5 +30,5 @@ function tableOf(jobs: readonly Job[], stored: StorageUse): string {
     localTime(expiresAt),
     stored.jobs[id] ? bytes(stored.jobs[id]) : 'nothing online',
   ]);
-  return `${formatColumns([['ID', 'Name', 'State', 'Submitted', 'Done', 'Failed', 'Items', 'Expires', 'Stored'], ...rows], 4)}\n`;
+  return `${formatColumns([['ID', 'Name', 'State', 'Submitted', 'Done', 'Failed', 'Items', 'Kept until', 'Stored'], ...rows], 4)}\n`;
 }

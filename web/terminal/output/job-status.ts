@@ -7,7 +7,7 @@ import { describeActivity } from '../../data/text/describe-activity.ts';
 export interface JobStatusReport extends Omit<JobSnapshot, 'notes' | 'noteKinds'> {
   /** Members of the group besides this process. */
   readonly others: number;
-  /** Notes on the input table and on a near expiry; absent if there are none. */
+  /** Notes on the input table; absent if there are none. */
   readonly notes?: readonly string[];
   readonly noteKinds?: readonly (JobSnapshot['noteKinds'][number] | 'sole-copy')[];
   /** Only in the status of a single job, and only if there is any. */

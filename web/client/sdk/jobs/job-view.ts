@@ -47,7 +47,6 @@ import { JobPoller } from './job-poller.ts';
 import { noProgress } from './job-snapshot.ts';
 import { decodeArgs } from '../lib/decode-args.ts';
 import { jobExpiry } from '../../../kernel/protocol/jobs/job-life.ts';
-import { expiryWarning } from '../release/job-expiry.ts';
 import { jobLifeMsDefault } from '../../../kernel/limits.ts';
 import { undecidedCount } from '../../../kernel/lib/jobs/item-counts.ts';
 import { Withdrawals } from './withdrawals.ts';
@@ -135,12 +134,10 @@ export abstract class JobView extends JobResults {
     return summary === undefined ? this.createdAt + jobLifeMsDefault : jobExpiry(summary);
   }
   get notes(): readonly string[] {
-    const { summary } = this.lifecycle;
-    const warning = summary && !this.isRemoved && expiryWarning(summary, this.host.wall());
-    return warning ? [...this.inputNotes, warning] : this.inputNotes;
+    return this.inputNotes;
   }
-  get noteKinds(): readonly ('input' | 'expiry')[] {
-    return this.notes.map((_, at) => (at < this.inputNotes.length ? 'input' : 'expiry'));
+  get noteKinds(): readonly 'input'[] {
+    return this.notes.map(() => 'input');
   }
 
   get progress(): Progress {

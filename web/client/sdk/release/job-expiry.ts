@@ -1,6 +1,6 @@
-// Warns of a job's expiry, and postpones it.
+// Postpones a job's expiry.
 import type { JobSummary } from '../../../kernel/protocol/contracts/ledger.ts';
-import { expiresSoon, jobExpiry } from '../../../kernel/protocol/jobs/job-life.ts';
+import { jobExpiry } from '../../../kernel/protocol/jobs/job-life.ts';
 import type { Bus } from '../../../kernel/service.ts';
 import { LullError } from '../errors.ts';
 import { renewHolds } from './file-holds.ts';
@@ -12,14 +12,6 @@ import { jobExpiredReason } from '../../../kernel/protocol/objects/retention.ts'
  * A later date is probably wrong, and stores would refuse the job's retention records from then on.
  */
 const overdueMsMax = 30 * 86_400_000;
-
-/** '' unless the job `expiresSoon`. */
-export function expiryWarning(job: JobSummary, wallMs: number): string {
-  if (!expiresSoon(job, wallMs)) return '';
-  const expires = jobExpiry(job);
-  const date = new Date(expires).toISOString().slice(0, 16).replace('T', ' at ');
-  return `The job ${expires > wallMs ? 'expires' : 'expired'} on ${date} UTC, and will be deleted with its results. Its submitter can extend it.`;
-}
 
 /** @throws LullError 'refused' for a job from before format 11, whose objects do not name it */
 export async function extendJob(

@@ -19,7 +19,7 @@ export const removalMessages: Readonly<Record<RemovalReason, string>> = {
   denied: 'The operator of this site has denied the job.',
   deleted: 'The job was deleted.',
   discarded: 'The job is cancelled.',
-  expired: `${jobExpiredReason} To keep a job for longer, extend it before its expiry date.`,
+  expired: `${jobExpiredReason} To be sure of keeping a job, extend it before its expiry date.`,
   overdue: 'The job was past its expiry date, and was removed to make room.',
   cancelled: 'The job was cancelled, and later removed to make room.',
   received: `The job was removed to make room, after its program had received the results. ${howToKeep}`,

@@ -1,5 +1,7 @@
 // The ordinary accidents that must not destroy finished work.
 import { describe, expect, test } from 'vitest';
+import { blocksClient } from '../../../kernel/clients/blocks.ts';
+import { resourcesClient } from '../../../kernel/clients/resources.ts';
 import { memoryStorage } from '../../../kernel/memory-storage.ts';
 import type { DenyEntry } from '../../../kernel/protocol/operator/deny-list.ts';
 import { FakeOperatorClient, signedList } from '../../../kernel/testing/fake-operator.ts';
@@ -119,6 +121,30 @@ describe('a full store', () => {
     await expect(readLater(net, job)).rejects.toThrow('results of a cancelled job');
   });
 
+  test("evicts anybody's overdue data first, the oldest first, and only as much as it must", async () => {
+    const { net, owner } = await smallStore('overdue');
+    const put = (seed: string) => net.settle(owner.lull.put(seededRandom(seed).bytes(400_000)));
+    const oldFile = await put('old');
+    await passDays(net, 1);
+    const oldJob = await finished(net, owner, 4);
+    await passDays(net, 2);
+    const newFile = await put('new');
+    await net.kill([owner]);
+    await passDays(net, 16);
+    const other = await script(net);
+    const received = await finished(net, other, 2);
+    await net.settle(received.values());
+    const sizeOf = async (file: typeof oldFile) =>
+      (await net.settle((await script(net)).lull.get(file))).size;
+    await finished(net, other, 8);
+    await expect(sizeOf(oldFile)).rejects.toMatchObject({ code: 'not-found' });
+    expect(await readLater(net, oldJob)).toHaveLength(4);
+    await finished(net, await script(net), 4);
+    await expect(readLater(net, oldJob)).rejects.toThrow('past its expiry date');
+    expect(await sizeOf(newFile)).toBe(400_000);
+    expect(await readLater(net, received)).toHaveLength(2);
+  });
+
   test('keeps a job that only a later program has read', async () => {
     const { net, owner, flood } = await smallStore('reader');
     const job = await finished(net, owner, 5);
@@ -142,6 +168,53 @@ describe('a full store', () => {
   });
 });
 
+describe('the default date', () => {
+  test('deletes no unread result, unfinished job or file, and new stores take them over', async () => {
+    const { net, owner } = await oneDonor('soft');
+    const unread = await finished(net, owner, 4);
+    const file = await net.settle(owner.lull.put(seededRandom('file').bytes(1_500_000)));
+    await net.join('store', false, { profileRole: 'store' });
+    await net.clock.advance(60_000);
+    await net.kill([net.tabs[0]!]);
+    const unfinished = owner.lull.map(code, [0, 1, 2], { shared: { file } });
+    await net.eventually(() => unfinished.closable);
+    await net.kill([owner]);
+    await passDays(net, 20);
+    await net.kill(net.tabs);
+    await net.join('store', false, { profileRole: 'store' });
+    await net.join('successor', true);
+    await net.clock.advance(120_000);
+    await net.kill([net.tabs[0]!]);
+    const { lull } = await script(net, owner.name);
+    expect((await net.settle(lull.findJobs())).map(({ state }) => state)).toEqual(['done', 'done']);
+    expect(await readLater(net, unread)).toEqual(tripled(4));
+    expect(await net.settle(lull.find(unfinished.id).then((job) => job.values()))).toEqual(
+      tripled(3),
+    );
+    expect((await net.settle(lull.get(file))).size).toBe(1_500_000);
+  });
+
+  test('ends a received job, and a store that was away revives neither it nor what was deleted', async () => {
+    const { net, owner } = await oneDonor('revival');
+    await net.join('absent', true);
+    const [received, deleted] = [await finished(net, owner, 2), await finished(net, owner, 2)];
+    const file = await net.settle(owner.lull.put('a'));
+    await net.clock.advance(60_000);
+    await net.kill([net.tabs.at(-1)!]);
+    await net.settle(
+      Promise.all([received.values(), deleted.delete(), owner.lull.deleteFile(file)]),
+    );
+    await net.clock.advance(10_000);
+    await net.kill([owner]);
+    await passDays(net, 20);
+    const absent = await net.join('absent', true);
+    await passDays(net, 4);
+    await expect(readLater(net, received)).rejects.toThrow('expired');
+    await expect(readLater(net, deleted)).rejects.toThrow('deleted');
+    expect(await absent.storage.keys('slices', '')).toMatchObject({ value: [] });
+  });
+});
+
 describe('expiry', () => {
   test('spares a store that starts once with a wrong date', async () => {
     const { net, owner } = await oneDonor('date');
@@ -151,17 +224,15 @@ describe('expiry', () => {
     expect(await readLater(net, job)).toEqual(tripled(4));
   });
 
-  test('is announced, can be postponed, and is named afterwards', async () => {
+  test('can be postponed, and is named afterwards', async () => {
     const { net, owner } = await oneDonor('extend');
     const job = await finished(net, owner, 4, 2.2);
-    expect(job.notes).toEqual([]);
     await passDays(net, 2);
-    expect(job.notes).toEqual([expect.stringContaining('The job expires on')]);
     for (const wrong of ['03/04/2030', 0, net.clock.wall() + 91 * day])
       await expect(job.extend(wrong)).rejects.toMatchObject({ code: 'bad-input' });
     const until = net.clock.wall() + 5 * day;
     await net.settle(job.extend(until));
-    expect([job.expiresAt, job.notes]).toEqual([until, []]);
+    expect(job.expiresAt).toBe(until);
     for (const days of [0, 4]) {
       await passDays(net, days);
       const [listed] = await net.settle((await script(net, owner.name)).lull.findJobs());
@@ -278,6 +349,22 @@ test('a waiting job starts although the store that has it can no longer write', 
   await net.join('donor', true);
   const job = await net.settle((await script(net)).lull.find(id));
   expect(await net.settle(job.values())).toEqual(tripled(30));
+});
+
+test('a store whose disk has room again takes a file as soon as it has measured that', async () => {
+  const net = await TestNetwork.open('room again', { groups: 0, size: 24 });
+  let room = { usedBytes: 0, quotaBytes: 1, refusesWrites: true };
+  const { kernel } = await net.join('store', false, {
+    profileRole: 'store',
+    storage: (disk) => ({ ...disk, estimate: async () => room }),
+  });
+  const { lull } = await script(net);
+  expect(await net.settle(lull.put('a'))).toMatchObject({ copies: 0 });
+  room = { usedBytes: 0, quotaBytes: 2 ** 30, refusesWrites: false };
+  await blocksClient.refreshQuota(kernel.bus, {});
+  await resourcesClient.measureDisk(kernel.bus, {});
+  await net.clock.advance(500);
+  expect(await net.settle(lull.put('b'))).toMatchObject({ copies: 1 });
 });
 
 test('a job that another group finishes at once is closable only when it outlasts its program', async () => {

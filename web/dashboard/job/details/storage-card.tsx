@@ -19,6 +19,22 @@ import { hasReleasedResults } from '../calls.ts';
 import { ExtendButton } from '../actions/extend-button.tsx';
 
 const dayOf = new Intl.DateTimeFormat('en-GB', { day: 'numeric', month: 'long', year: 'numeric' });
+
+function headingOf(expires: number, isSoft: boolean, now: number): string {
+  if (expires <= now) return isSoft ? 'Stored while there is room' : 'Expired';
+  return `Stored ${isSoft ? 'at least ' : ''}until ${dayOf.format(expires)}`;
+}
+
+function promiseOf(leftMs: number, isSoft: boolean): string {
+  if (isSoft)
+    return leftMs > 0
+      ? 'After that, the results stay while there is room, and are the first to go from a full store.'
+      : 'The results are past their date, so they are the first to go from a full store.';
+  return leftMs > 0
+    ? `The results expire ${formatExpiresIn(leftMs)}.`
+    : 'The results have expired and will be deleted everywhere within a day.';
+}
+
 /** The expiry date and replication health of a job's results. */
 export function StorageCard({ job, mine }: { job: Job; mine: boolean }) {
   const { keeping } = useDeps();
@@ -40,19 +56,21 @@ export function StorageCard({ job, mine }: { job: Job; mine: boolean }) {
         </p>
       </section>
     );
+  const { reason } = retentionOf({ release });
+  // What its owner has received or cancelled is deleted on its date, whoever chose that.
+  const isSoft = manifest?.softExpiry === true && reason === undefined;
   const weakest = value?.weakest ?? null;
   const status = weakest === null ? null : healthStatusOf(weakest, false, weakest.repairing);
   return (
     <section className="card keeping" aria-label="Result storage">
       <div>
-        <h2>{expires > now ? `Stored until ${dayOf.format(expires)}` : 'Expired'}</h2>
+        <h2>{headingOf(expires, isSoft, now)}</h2>
         <p className="sm mute">
-          {expires <= now
-            ? 'The results have expired and will be deleted everywhere within a day.'
-            : `The results expire ${formatExpiresIn(expires - now)}.${mine ? ' Download what you want to keep.' : ''}`}{' '}
+          {promiseOf(expires - now, isSoft)}
+          {mine ? ' Download what you want to keep.' : ''}{' '}
           {mine ? <ExtendButton job={job} /> : null}
         </p>
-        {retentionOf({ release }).reason !== 'received' ? null : (
+        {reason !== 'received' ? null : (
           <p className="sm mute">
             A program has received them, so they may be removed sooner to make room.
           </p>

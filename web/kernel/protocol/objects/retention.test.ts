@@ -7,11 +7,24 @@ const day = 86_400_000;
 const now = 20 * day;
 const release = (fields: Partial<RetentionRecord>) =>
   ({ state: 'kept', at: day, ...fields }) as RetentionRecord;
+const soft = { expires: day, softExpiry: true } as const;
 const lapsed = release({ evictableAt: 2 * day, received: [[0, 2]] });
 
 test.each<[string, RetentionFacts, string]>([
   ['data in its day of grace', { expires: now - day + 1 }, 'keep'],
   ['data after it', { expires: now - day }, 'drop expired'],
+  ['data after its default date', soft, `evictable overdue ${day}`],
+  ['such a file that was in use', { ...soft, heldUntil: 2 * day }, `evictable overdue ${2 * day}`],
+  [
+    'such a job that is received',
+    { ...soft, release: release({ evictableAt: day }) },
+    'drop expired',
+  ],
+  [
+    'such a job that was cancelled today',
+    { ...soft, release: release({ state: 'cancelled', at: now }) },
+    `evictable overdue ${day}`,
+  ],
   ['an extended job', { expires: day, release: release({ extendedTo: now }) }, 'keep'],
   ['a deleted job', { release: release({ state: 'deleted', extendedTo: now }) }, 'drop deleted'],
   ['a cancelled job', { isCancelled: true }, 'evictable cancelled'],

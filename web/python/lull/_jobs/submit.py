@@ -9,7 +9,7 @@ from typing import Any
 from lull._base.errors import notify, warn
 from lull._base.file import File
 from lull._files.shared_files import expand_folders, files_by_name
-from lull._progress.display import notes_of, show_expiry
+from lull._progress.display import notes_of
 from lull._transport.gateway import Gateway
 from lull._transport.request_body import post_fields
 
@@ -23,7 +23,6 @@ def post_job(
     shared = expand_folders(files_by_name(spec.get("shared", {})))
     spec = with_uploads(gateway, {**spec, "shared": {}}, inline=True)
     status = post_fields(gateway, path, spec, shared)
-    show_expiry(status)
     for note in notes_of(status, "input"):
         warn(note)
     if is_detached:

@@ -22,8 +22,6 @@ _SILENT_SECONDS = 20.0
 _SILENT = "waiting for the gateway, which does not answer. Its process may be stopped."
 _COLOUR = re.compile(r"\x1b\[[\d;]*m")
 
-_shown_expiries: set[tuple[str, int]] = set()
-
 
 class Display:
     def __init__(self, status: Callable[[], Any] | None, progress: bool) -> None:
@@ -95,7 +93,6 @@ class Display:
                 continue
             finally:
                 silence.cancel()
-            show_expiry(status, self.notify)
             if self._bar:
                 fraction, line = _progress_of(status)
                 with self._lock:
@@ -144,14 +141,6 @@ def showing_uploads(gateway: Gateway, progress: bool = True) -> Any:
 def notes_of(status: Any, kind: str) -> list[str]:
     notes, kinds = status.get("notes", ()), status.get("noteKinds", ())
     return [note for note, its_kind in zip(notes, kinds) if its_kind == kind]
-
-
-def show_expiry(status: Any, show: Callable[[str], None] = notify) -> None:
-    """Shows the gateway's warning that a job will expire soon, once per job and expiry date."""
-    for note in notes_of(status, "expiry"):
-        if (expiry := (status["id"], status["expiresAt"])) not in _shown_expiries:
-            _shown_expiries.add(expiry)
-            show(f"warning: {note}")
 
 
 def activity_kind(status: Any) -> str:
