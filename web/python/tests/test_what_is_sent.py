@@ -149,6 +149,7 @@ LOOKUPS = {
     "vars": "fn = lambda x: vars(config)[x]",
     "__dict__": "fn = lambda x: config.__dict__.get(x)",
     "eval": "from config import *\nfn = lambda x: eval(f'len({x})')",
+    "passed globals": "from config import *\nfn = lambda x: 'a {BETA}'.format(**globals())",
     "an upper-case name": "fn = lambda x: getattr(config, x.upper())\nitems = ['beta']",
     "a name in an object": """
 import argparse
@@ -189,10 +190,12 @@ def test_later_calls_name_further_variables(open_gateway, script, front_end):
 
 
 @pytest.mark.parametrize("front_end", [lull_map, pool])
-@pytest.mark.parametrize("listing", ["vars(config)", "config.__dict__.items()", "dir(config)"])
+@pytest.mark.parametrize(
+    "listing", ["vars(config)", "config.__dict__.items()", "dir(config)", "globals().values()"]
+)
 def test_going_through_a_module_is_refused_before_sending(open_gateway, script, front_end, listing):
     main = script(f"import config\nfn = lambda x: len({listing})", {"config.py": "KEY = 'k'"})
-    with pytest.raises(lull.LullError, match="all variables of config"), front_end() as map:
+    with pytest.raises(lull.LullError, match="only those that it names"), front_end() as map:
         map(main.fn, [0])
     assert not open_gateway.jobs
 

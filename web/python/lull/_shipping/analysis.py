@@ -56,7 +56,7 @@ def imported_modules(source: str | bytes) -> set[str]:
 
 def _may_list(node: Any) -> bool:
     if isinstance(node, ast.Call):
-        return callee_of(node) in ("vars", "dir", "getmembers")
+        return callee_of(node) in ("vars", "dir", "getmembers", "globals")
     return isinstance(node, ast.Attribute) and node.attr in ("__dict__", "items", "values", "copy")
 
 
@@ -79,7 +79,10 @@ class Usage:
         self.strings: set[str] = set()
         self.templates: set[str] = set()
         self.listed: set[str] = set()
-        """The expressions whose attributes the code goes through, as in `vars(config).items()`."""
+        """The expressions whose attributes the code goes through, as in `vars(config).items()`.
+
+        "eval()" stands for passing `globals()` on, as to a format or a library that evaluates text.
+        """
         self._package = package
         pending = [(tree, False)]
         while pending:
@@ -96,6 +99,8 @@ class Usage:
             yield "calls getcwd(), but donors have another working folder. Pass mirror=True"
         for name in sorted(self.attributes & _FILE_TIMES):
             yield f"reads {name}, but files on donors have other times"
+        if "globals()" in self.listed and "startswith" not in self.attributes:
+            yield "goes through globals(), but donors get only those that it names. Pass a dict"
         if self.has_native_long:
             yield "uses the format l or L, which has 4 bytes on donors. For 8, use q or Q"
         if self.has_error_number:
@@ -106,6 +111,9 @@ class Usage:
             for text in (ast.unparse(one) for one in ast.iter_child_nodes(node) if _may_list(one)):
                 if found := _LISTING.match(text):
                     self.listed.add(found[1] or found[2])
+                elif text.startswith("globals()"):
+                    is_loop = "." in text or isinstance(node, (ast.For, ast.comprehension))
+                    self.listed.add("globals()" if is_loop else "eval()")
 
     def _visit(self, node: ast.AST, optional: bool) -> Iterator[ast.AST]:
         """Records what a syntax node uses, and yields the children that remain to be visited."""

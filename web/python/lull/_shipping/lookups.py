@@ -33,7 +33,7 @@ class Lookups:
 
     @property
     def evaluates(self) -> bool:
-        return not self.words.isdisjoint(("eval", "exec"))
+        return not self.words.isdisjoint(("eval", "exec", "eval()"))
 
     def scan(self, items: object) -> None:
         """Sets `strings` to the possible parts of names in the job's values and in `items`."""
@@ -46,7 +46,7 @@ class Lookups:
 
     def completes(self, template: str, name: str) -> bool:
         """Whether `name` results from filling in the template with strings of the job or digits."""
-        found = _pattern_of(template).fullmatch(name)
+        found = _template_pattern(template).fullmatch(name)
         return bool(found and all(one.isdigit() or one in self.strings for one in found.groups()))
 
     def _parts_in(self, value: object) -> dict[str, None]:
@@ -83,7 +83,7 @@ def template_of(node: ast.AST) -> str:
 
 
 @functools.cache
-def _pattern_of(template: str) -> re.Pattern[str]:
+def _template_pattern(template: str) -> re.Pattern[str]:
     return re.compile("(.+)".join(map(re.escape, re.split(r"\*+", template))))
 
 

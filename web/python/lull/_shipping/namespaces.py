@@ -193,7 +193,7 @@ class Namespaces:
         """Returns instructions that give donors the modules and their variables that code uses."""
         steps: list[Any] = []
         lookups, strings = self.lookups, " ".join(usage.strings)
-        lookups.words.update(*usage.chains)
+        lookups.words.update(*usage.chains, usage.listed)
         lookups.templates |= usage.templates
         lookups.unscanned.append(usage.strings)
         names = {*filter(str.isidentifier, usage.strings), *re.findall(r"\.(\w+)[}:!.[]", strings)}
