@@ -224,17 +224,24 @@ async function run(): Promise<void> {
     leader = tabs && new LeaderLink(tabs, clock);
     void start((followerStorage = memoryStorage(random)), 'second');
   };
-  const startAsLeader = async () => {
+  /** @param term ends if another tab takes over */
+  const startAsLeader = async (hasStolen: boolean, term: AbortController) => {
     const before = followerStorage;
     const formerLeader = leader;
     [followerStorage, leader] = [undefined, undefined];
     const memory = before ?? memoryStorage(random);
     const backup = new ChoicesBackup(profile.storeName);
-    const lead = (storage: Storage, earlier?: Storage) =>
-      start(backup.protect(storage), 'leader', earlier);
+    const atEnd = (end: () => void) =>
+      term.signal.aborted ? end() : term.signal.addEventListener('abort', end);
+    const lead = async (storage: Storage, earlier?: Storage) => {
+      atEnd(() => storage.durable && storage.close());
+      return !term.signal.aborted && start(backup.protect(storage), 'leader', earlier);
+    };
     const opened = await openStorage({
       random,
       name: profile.storeName,
+      fencesOthers: hasStolen,
+      onFenced: () => term.abort(),
       // A kernel without its database would keep claiming work, and lose the results.
       onClosed: (storageClosed) => {
         snapshots.setState({ storageClosed });
@@ -250,16 +257,31 @@ async function run(): Promise<void> {
     if (!opened.ok) snapshots.setState({ storageError: opened.fault.message });
     const started = await (opened.ok ? lead(opened.value, before) : lead(memory));
     formerLeader?.close();
-    if (started && tabs !== undefined) serveFollowers(tabs, host.bus(), (id) => lull.find(id));
+    if (term.signal.aborted) return;
+    if (started && tabs !== undefined)
+      atEnd(serveFollowers(tabs, host.bus(), (id) => lull.find(id)));
     const answer = profile.takeAnswer();
     if (answer === undefined || !started) return;
     if (answer !== 'never') void durable.ask();
     await applyAnswer(host.bus(), answer);
   };
-  electLeaderTab(`${profile.storeName}-store`, {
-    onElected: () => void startAsLeader(),
-    onWaiting: startAsFollower,
-  });
+  const runForLeader = () => {
+    const term = new AbortController();
+    const election = electLeaderTab(
+      `${profile.storeName}-store`,
+      {
+        onElected: (hasStolen) => void startAsLeader(hasStolen, term),
+        onWaiting: startAsFollower,
+        onLost: () => term.abort(),
+      },
+      clock,
+    );
+    term.signal.addEventListener('abort', () => {
+      election.stop();
+      runForLeader();
+    });
+  };
+  runForLeader();
   // The service worker caches every page. Without one, this tab has to load them itself.
   if (import.meta.env.PROD)
     void registerServiceWorker(isHeadless() ? 'headless' : 'visible').then((registered) =>

@@ -80,6 +80,15 @@ test('a second tab says so while the first does not respond', async () => {
   await page.shows('The first Lull tab of this browser does not respond.');
 });
 
+test('a choice waits for a leader that has not been heard from yet', async () => {
+  const { net, first, second, lead } = await openTabs('late leader');
+  const donating = second.lull.donate(true);
+  await net.clock.advance(5_000);
+  lead();
+  await net.clock.finish(donating);
+  expect(first.lull.metrics().resources.donating).toBe(true);
+});
+
 test('a request fails at once when the second tab takes over, so that it can be repeated', async () => {
   const { net, second, lead, leading, link } = await openTabs('takeover');
   lead();

@@ -1,5 +1,7 @@
 // Makes the tabs of a browser one machine. Only the leader tab computes and stores, so the others
 // send it the requests that concern the machine, and show what it publishes about that.
+import { deferred } from '../client/sdk/lib/deferred.ts';
+import { waitAtMost } from '../kernel/lib/async/wait-at-most.ts';
 import { failure, type Outcome } from '../kernel/lib/outcome.ts';
 import type { Cancel, Clock } from '../kernel/platform.ts';
 import type { Contract } from '../kernel/protocol/contract.ts';
@@ -30,6 +32,9 @@ const mirrored = new Map<string, Contract>([
 ]);
 
 const replyMsMax = 30_000;
+/** Enough to take over from a suspended leader. */
+const takeoverMsMax = 20_000;
+const leaderIsGone = failure('unreachable', 'The first Lull tab of this browser has closed.');
 
 interface Request {
   readonly kind: 'request';
@@ -59,11 +64,12 @@ export function serveFollowers(
   channel: TabChannel,
   bus: Bus,
   findJob: (id: string) => Promise<unknown>,
-): void {
+): Cancel {
   let subscriptions: Cancel[] = [];
+  const unsubscribe = () => subscriptions.forEach((cancel) => cancel());
   // A new subscription begins with the latest publication, which a new follower needs.
   const publishAll = () => {
-    for (const cancel of subscriptions) cancel();
+    unsubscribe();
     subscriptions = [...mirrored].map(([key, contract]) =>
       bus.watch(contract, nameIn(key), (body) =>
         channel.postMessage({ kind: 'publication', key, body }),
@@ -90,6 +96,10 @@ export function serveFollowers(
       );
   };
   channel.postMessage({ kind: 'leading' });
+  return () => {
+    channel.onmessage = null;
+    unsubscribe();
+  };
 }
 
 /** A follower's side. Until the leader has been heard from, the tab's own kernel stands in. */
@@ -97,6 +107,9 @@ export class LeaderLink {
   readonly #latest = new Map<string, unknown>();
   readonly #listeners = new Set<{ readonly key: string; notify(body: never): void }>();
   readonly #pending = new Map<string, (outcome: Outcome<unknown>) => void>();
+  /** Resolves when the leader has been heard from, or this tab has taken its place. */
+  readonly #settled = deferred<void>();
+  #isClosed = false;
   #requests = 0;
 
   constructor(
@@ -113,8 +126,13 @@ export class LeaderLink {
       self: bus.self,
       tell: (...args) => bus.tell(...args),
       watch: (...args) => bus.watch(...args),
-      ask: (contract, resource, verb, body, options) => {
+      ask: async (contract, resource, verb, body, options) => {
         const key = `${contract.name} ${resource}`;
+        // This tab's own kernel cannot donate, so the user's choices wait for one that can.
+        if (forwarded.get(key) === resourcesContract) {
+          await waitAtMost(this.clock, takeoverMsMax, this.#settled.promise);
+          if (this.#isClosed) return leaderIsGone;
+        }
         if (!forwarded.has(key) || this.#latest.size === 0)
           return bus.ask(contract, resource, verb, body, options);
         const id = `${bus.self.peer} ${this.#requests++}`;
@@ -147,8 +165,9 @@ export class LeaderLink {
 
   /** This tab leads now, so no reply will come. Callers then ask the new kernel. */
   close(): void {
-    for (const settle of this.#pending.values())
-      settle(failure('unreachable', 'The first Lull tab of this browser has closed.'));
+    this.#isClosed = true;
+    this.#settled.resolve();
+    for (const settle of this.#pending.values()) settle(leaderIsGone);
   }
 
   #send(request: Request): Promise<Outcome<unknown>> {
@@ -176,6 +195,7 @@ export class LeaderLink {
     if (message.kind === 'reply') this.#pending.get(message.id)?.(message.outcome);
     if (message.kind !== 'publication') return;
     this.#latest.set(message.key, message.body);
+    this.#settled.resolve();
     for (const listener of this.#listeners)
       if (listener.key === message.key) listener.notify(message.body as never);
   }

@@ -324,6 +324,17 @@ test('a browser that is killed during concurrent writes keeps every acknowledged
             `${batch}/`,
           ] as const),
         ).toHaveProperty('value.length', 200);
+
+    // The browser must abort a fenced write although it has been committed already.
+    await reader.evaluate(() => globalThis.adapters.openStorage(true).then(() => undefined));
+    expect(
+      await storage.evaluate((it) => it.write([{ table: 'meta', key: 'stale', value: 1 }])),
+    ).toMatchObject({ fault: { closed: true } });
+    expect(
+      await reader.evaluate(async () =>
+        (await globalThis.adapters.openStorage()).keys('meta', 'stale'),
+      ),
+    ).toEqual({ ok: true, value: [] });
   } finally {
     await profile.close();
   }

@@ -1,11 +1,11 @@
-// Two tabs of one browser: one leads the store, and the other takes over when it closes.
+// Two tabs of one browser: one leads the store, and the other takes over when it closes or is suspended.
 import type { Page } from '@playwright/test';
 import { busyCode, waitForCommitted, expect, submitRange, test } from '../../harness/cluster.ts';
 import { getText, putText } from '../../harness/objects.ts';
 import { donate } from '../../harness/profile.ts';
 
 const storeOf = (page: Page) =>
-  page.evaluate(() => globalThis.lull.peers().find((peer) => peer.self)!.store);
+  page.evaluate(() => globalThis.lull.peers().find((peer) => peer.self)?.store);
 
 test('a second tab that takes over keeps its own data and job, and everything the first tab stored', async ({
   cluster,
@@ -48,4 +48,21 @@ test('a second tab that takes over keeps its own data and job, and everything th
   expect(await second.evaluate(async (id) => (await globalThis.lull.find(id)).state, job)).toBe(
     'done',
   );
+
+  // The debugger stops a page as a phone does, and the page keeps its locks.
+  const devtools = await profile.context.newCDPSession(second);
+  await devtools.send('Debugger.enable');
+  const paused = new Promise((resolve) => devtools.once('Debugger.paused', resolve));
+  await devtools.send('Debugger.pause');
+  await paused;
+  const third = await profile.tab(cluster.server.url);
+  await donate(third);
+  await expect.poll(() => storeOf(third)).toBe(store);
+  await waitForCommitted(third, await submitRange(third, 'Taken over', busyCode(1), 20), 20);
+  await devtools.send('Debugger.disable');
+  await expect.poll(() => storeOf(second)).toBeNull();
+  expect(await storeOf(third)).toBe(store);
+  await third.close();
+  await expect.poll(() => storeOf(second)).toBe(store);
+  expect(await textsOf()).toEqual(['given to the first', 'given to the second']);
 });

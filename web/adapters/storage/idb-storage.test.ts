@@ -5,14 +5,14 @@ import type { Storage } from '../../kernel/platform.ts';
 import { seededRandom } from '../../kernel/testing/seeded-random.ts';
 import { storageContract } from '../../kernel/testing/storage-contract.ts';
 import { vitestSuite } from '../../kernel/testing/vitest-suite.ts';
-import { openStorage } from './idb-storage.ts';
+import { openStorage, type StorageOptions } from './idb-storage.ts';
 import { stalledAfterMs } from './stall-watchdog.ts';
 import { blockGlobals } from '../testing/block-globals.ts';
 
 let made = 0;
 const freshName = () => `lull-test-${++made}`;
 
-async function opened(name: string, options: { onClosed?: (message: string) => void } = {}) {
+async function opened(name: string, options: Partial<StorageOptions> = {}) {
   const outcome = await openStorage({
     name,
     random: seededRandom(`storage ${made} ${name}`),
@@ -70,6 +70,25 @@ test('two tabs that open concurrently agree on the store id', async () => {
   expect(one.store).toBe(two.store);
   one.close();
   two.close();
+});
+
+test.each([
+  ['put', { table: 'meta', key: 'a', value: 'stale' }],
+  ['delete', { table: 'meta', key: 'a', delete: true }],
+] as const)('after a takeover, no earlier writer can %s', async (_verb, op) => {
+  const name = freshName();
+  const onFenced = vi.fn<() => void>();
+  const first = await opened(name, { onFenced });
+  const second = await opened(name, { onFenced, fencesOthers: true });
+  (await opened(name, { fencesOthers: true })).close();
+  const last = await opened(name);
+  expect(await last.write([{ table: 'meta', key: 'a', value: 'new' }])).toMatchObject({ ok: true });
+  for (const stale of [first, second])
+    expect(await stale.write([op])).toMatchObject({ ok: false, fault: { closed: true } });
+  expect(onFenced).toHaveBeenCalledTimes(2);
+  expect(await last.get('meta', 'a')).toEqual({ ok: true, value: 'new' });
+  expect(await last.entries('locks', '')).toEqual({ ok: true, value: [] });
+  for (const storage of [first, second, last]) storage.close();
 });
 
 test('a deleted database is recreated with a new store id', async () => {

@@ -6,6 +6,9 @@
 // ('strict'). Slices are named by their hash and kept by several stores, so if a power cut loses
 // the latest ones, that is noticed and repaired. In Chromium, a small strict write takes up to four
 // times as long as a relaxed one.
+//
+// A tab that takes the store from a suspended one fences that off: the mutex table then has the
+// former writer's term as a numeric key, and each write fails if its own term is there.
 import { deleteDB, openDB, type DBSchema, type IDBPDatabase, type IDBPObjectStore } from 'idb';
 import { backoffMs } from '../../kernel/lib/async/backoff.ts';
 import { hexOf } from '../../kernel/lib/bytes/bytes.ts';
@@ -21,7 +24,7 @@ import {
   type WriteOp,
 } from '../../kernel/platform.ts';
 
-type Schema = DBSchema & Record<Table, { key: string; value: unknown }>;
+type Schema = DBSchema & Record<Table, { key: string | number; value: unknown }>;
 type Database = IDBPDatabase<Schema>;
 type Reader = IDBPObjectStore<Schema, [Table], Table>;
 
@@ -33,6 +36,10 @@ export interface StorageOptions {
    * removed it, or it has stopped responding.
    */
   readonly onClosed?: (reason: string) => void;
+  /** Makes all further writes fail in the tabs that have the database open. */
+  readonly fencesOthers?: boolean;
+  /** Called when a write fails because another tab has done that. */
+  readonly onFenced?: () => void;
   /** How long the tab waits for the database before it starts without it. */
   readonly waitMsMax?: number;
   /**
@@ -51,6 +58,7 @@ const strictTables: ReadonlySet<Table> = new Set(['meta', 'jobs', 'events', 'rec
  * This table is read only at start-up, so no reader waits.
  */
 const mutexTable: Table = 'locks';
+const fencedMessage = 'Another tab has taken over this site’s database.';
 
 /** Opening can fail temporarily: the disk is busy, or the previous connection is still closing. */
 const retryMsMin = 250;
@@ -124,7 +132,8 @@ async function openWithRetry(
 }
 
 /** @throws what the browser reports */
-async function openOnce({ name = 'lull', random, onClosed }: StorageOptions): Promise<Storage> {
+async function openOnce(options: StorageOptions): Promise<Storage> {
+  const { name = 'lull', random, onClosed, fencesOthers = false, onFenced } = options;
   let closed: string | undefined;
   let database: Database | undefined;
   const close = (reason: string) => {
@@ -136,7 +145,12 @@ async function openOnce({ name = 'lull', random, onClosed }: StorageOptions): Pr
   try {
     database = await open(name, close);
     const watchdog = new StallWatchdog(() => close('This site’s database has stopped responding.'));
-    return new IdbStorage(database, await storeOf(database, random), () => closed, watchdog);
+    const { store, term } = await beginWriting(database, random, fencesOthers);
+    const fenceOff = () => {
+      closed ??= fencedMessage;
+      onFenced?.();
+    };
+    return new IdbStorage(database, store, { term, fenceOff }, () => closed, watchdog);
   } catch (error) {
     database?.close();
     throw error;
@@ -193,16 +207,28 @@ async function raceTimeout<T>(ms: number, work: Promise<T>): Promise<T | undefin
 }
 
 /**
- * Reads or creates the store's id. Two tabs that open the database concurrently get the same one.
+ * Reads or creates the store's id, and finds this writer's term. Two tabs that open the database
+ * concurrently get the same id.
  */
-async function storeOf(database: Database, random: Random): Promise<StoreId> {
+async function beginWriting(
+  database: Database,
+  random: Random,
+  fencesOthers: boolean,
+): Promise<{ store: StoreId; term: number }> {
   const made = storeId(hexOf(random.bytes(16)));
-  const transaction = database.transaction('meta', 'readwrite', { durability: 'strict' });
-  const stored = await transaction.store.get(storeKey);
+  const transaction = database.transaction(['meta', mutexTable], 'readwrite', {
+    durability: 'strict',
+  });
+  const [meta, mutex] = [transaction.objectStore('meta'), transaction.objectStore(mutexTable)];
+  const [stored, endedTerms] = await Promise.all([
+    meta.get(storeKey),
+    mutex.count(IDBKeyRange.upperBound(Infinity)),
+  ]);
   const store = typeof stored === 'string' && isHex32(stored) ? storeId(stored) : made;
-  if (store === made) await transaction.store.put(made, storeKey);
+  if (store === made) await meta.put(made, storeKey);
+  if (fencesOthers) await mutex.put(true, endedTerms);
   await transaction.done;
-  return store;
+  return { store, term: endedTerms + Number(fencesOthers) };
 }
 
 class IdbStorage implements Storage {
@@ -211,6 +237,7 @@ class IdbStorage implements Storage {
   constructor(
     private readonly database: Database,
     readonly store: StoreId,
+    private readonly writer: { readonly term: number; fenceOff(): void },
     private readonly closedBecause: () => string | undefined,
     private readonly writeWatchdog: StallWatchdog,
   ) {}
@@ -233,15 +260,27 @@ class IdbStorage implements Storage {
         store.getAllKeys(rangeOf(prefix)),
         store.getAll(rangeOf(prefix)),
       ]);
-      return keys.map((key, i) => [key, values[i]] as const);
+      return keys.map((key, i) => [key as string, values[i]] as const);
     });
   }
 
   keys(table: Table, prefix: string): Promise<Outcome<readonly string[]>> {
-    return this.#try(() => this.database.getAllKeys(table, rangeOf(prefix)));
+    return this.#try(() => this.database.getAllKeys(table, rangeOf(prefix)) as Promise<string[]>);
   }
 
-  write(ops: readonly WriteOp[]): Promise<Outcome<void>> {
+  async write(ops: readonly WriteOp[]): Promise<Outcome<void>> {
+    const written = await this.#write(ops);
+    if (written.ok) return written;
+    // Browsers report the fence with different errors.
+    const fences = await this.#try(() =>
+      this.writeWatchdog.watch(this.database.count(mutexTable, this.writer.term)),
+    );
+    if (!fences.ok || fences.value === 0) return written;
+    this.writer.fenceOff();
+    return { ok: false, fault: { code: 'storage', message: fencedMessage, closed: true } };
+  }
+
+  #write(ops: readonly WriteOp[]): Promise<Outcome<void>> {
     return this.#try(async () => {
       const touched = [...new Set(ops.map((op) => op.table))];
       if (touched.length === 0) return;
@@ -254,6 +293,14 @@ class IdbStorage implements Storage {
       done.catch(() => undefined);
       const requests: Promise<unknown>[] = [];
       try {
+        const mutex = transaction.objectStore(mutexTable);
+        const { term } = this.writer;
+        // Adding an existing key aborts the transaction without a round trip to this page. But a
+        // full disk refuses that too, and must still allow deletions.
+        if (!ops.every((op) => 'delete' in op))
+          requests.push(mutex.add(true, term), mutex.delete(term));
+        else if ((await this.writeWatchdog.watch(mutex.count(term))) > 0)
+          throw new Error('This writer’s term has ended.');
         for (const op of ops) {
           const store = transaction.objectStore(op.table);
           requests.push(
@@ -318,10 +365,9 @@ class IdbStorage implements Storage {
 }
 
 /** Keys that begin with `prefix`: up to the prefix with its last code unit increased by one. */
-function rangeOf(prefix: string): IDBKeyRange | undefined {
+function rangeOf(prefix: string): IDBKeyRange {
   let head = prefix;
   while (head.length > 0 && head.charCodeAt(head.length - 1) === 0xffff) head = head.slice(0, -1);
-  if (prefix === '') return undefined;
   if (head === '') return IDBKeyRange.lowerBound(prefix);
   const end = head.slice(0, -1) + String.fromCharCode(head.charCodeAt(head.length - 1) + 1);
   return IDBKeyRange.bound(prefix, end, false, true);

@@ -74,7 +74,7 @@ export function DonatePage() {
           <Heading title="Donate">{secondTab && !on ? secondTabHeading : status.heading}</Heading>
           <p className="mute">
             {secondTab && !on
-              ? 'Only that tab can donate, and it does not respond. Reload it, or close it and this one takes over.'
+              ? 'Only that tab can donate, and it does not respond. If this one does not take over within seconds, close the other.'
               : status.message}
           </p>
           {on ? <RemedyLine resources={resources.value} /> : null}
