@@ -214,6 +214,18 @@ test('on a site without a relay, a visitor is told why nobody is here, and can c
   expect(takePart).toHaveBeenCalledOnce();
 });
 
+test('a donor in Safari is told to keep the window visible', async () => {
+  const net = await TestNetwork.open('safari', { groups: 1, size: 1, viewers: 0 });
+  const wasm = {
+    isAllowed: () => false,
+    allow: () => undefined,
+    stopMethod: async () => undefined,
+    knownStopMethod: () => 'polls' as const,
+    subscribe: () => () => undefined,
+  };
+  await openPage(net, net.tabs[0]!, '/', { wasm }).shows('Safari suspends a hidden tab');
+});
+
 test('each limit reaches the kernel, and shows the value that the kernel has', async () => {
   const net = await TestNetwork.open('limits', { groups: 1, size: 1, viewers: 0 });
   const chooseRelayOnly = vi.fn<(on: boolean) => void>();
