@@ -395,6 +395,8 @@ export interface Sandbox {
   watchDownloads?(listener: (bytes: number) => void): Cancel;
   /** Undefined if the runtime needs no download, or each tab is to get it from the site. */
   sharedEngine?(runtime: Runtime): SharedEngine | undefined;
+  /** Whether the runtime's engine has recently failed to start, so that `open` would refuse. */
+  lacksEngine?(runtime: Runtime): boolean;
   /** Undefined in other browsers. */
   webKit?(): WebKitSupport | undefined;
   /** Keeps one empty frame warm, or drops it. */

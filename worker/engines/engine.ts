@@ -110,6 +110,8 @@ export interface EngineContext extends Semantics {
   readonly isRewindable?: boolean;
   /** Cancels the timers that the job has started. */
   cancelTimers?(): void;
+  /** Awaits a step in which nothing of the job takes part, so that its failure is the browser's. */
+  startEngine?<T>(starting: Promise<T>): Promise<T>;
   /** A monotonic clock, in milliseconds. It stands still during a pause. */
   elapsed(): number;
   /** Yields to the event loop, so that the page can save or pause the item. */

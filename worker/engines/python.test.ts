@@ -2,7 +2,7 @@
 // browser.
 import { makeFile } from '../../web/kernel/lib/encoding/file-values.ts';
 import fc from 'fast-check';
-import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
 import { pythonAssets } from '../../web/dev/build/python-assets.ts';
 import { compiledWheel, fakeWheel } from '../../web/client/sdk/testing/fake-wheel.ts';
 import { readFiles } from '../../web/kernel/lib/encoding/file-values.ts';
@@ -402,4 +402,13 @@ def run(item):
     await open(code, { shared: packOf({ 'd/a': 'one', 'd/b': 'two', 'd/c': 'three' }) });
     expect(await python.run(0)).toEqual([['a', 'b', 'c'], 5, 'one+', 'new', 'three']);
   });
+});
+
+test('an interpreter that the browser refuses is an error, and no endless wait', async () => {
+  const fresh = await EngineInNode.start('engines/python.ts');
+  onTestFinished(() => fresh.end());
+  const refused = { ...assets, 'python.wasm': new Uint8Array(8) };
+  await expect(fresh.open({ code: '', shared: [], assets: refused })).rejects.toThrow(
+    'WebAssembly',
+  );
 });

@@ -59,5 +59,7 @@ const formerProgram: Program = {
 
 export default {
   open: async (context) =>
-    context.formerIntegers ? formerProgram : openProgram(context, () => start(context)),
+    context.formerIntegers
+      ? formerProgram
+      : openProgram(context, () => context.startEngine?.(start(context)) ?? start(context)),
 } satisfies Engine;

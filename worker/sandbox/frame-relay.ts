@@ -190,7 +190,9 @@ function relay(host: MessagePort): void {
         for (const url of urls) URL.revokeObjectURL(url);
         urls = [];
         return emit(
-          message.t === 'ready' ? { type: 'ready' } : { type: 'failed', error: message.error },
+          message.t === 'ready'
+            ? { type: 'ready' }
+            : { type: 'failed', error: message.error, ...(message.isEngine && { isEngine: true }) },
         );
       case 'preloaded':
         if (pendingPreloads-- === 0) return die('garbled', 'The code sent an invalid message.');

@@ -333,6 +333,13 @@ Object.defineProperty(scope, 'console', {
   writable: true,
 });
 
+let hasEngineFailed = false;
+const startEngine = <T>(starting: Promise<T>): Promise<T> =>
+  starting.catch((error: unknown) => {
+    hasEngineFailed = true;
+    throw error;
+  });
+
 /** Once per Worker: neither the memory limit nor the polls can be lifted again. */
 async function loadEngine(
   { wasm }: SandboxJob,
@@ -348,7 +355,8 @@ async function loadEngine(
   if (typeof WebAssembly !== 'undefined') capWebAssembly(WebAssembly, memoryMiB);
   return engine === undefined
     ? js
-    : ((await import(/* @vite-ignore */ engine.url)) as { readonly default: Engine }).default;
+    : ((await startEngine(import(/* @vite-ignore */ engine.url))) as { readonly default: Engine })
+        .default;
 }
 
 async function open({
@@ -411,6 +419,7 @@ async function open({
       app: job.app === true,
       isRewindable: job.isRewindable === true,
       cancelTimers,
+      startEngine,
       elapsed: clockNow,
       nextTurn: () => nextTurn(gate),
     };
@@ -446,7 +455,7 @@ async function open({
     post({ t: 'ready' });
     reportIdle(job);
   } catch (thrown) {
-    post({ t: 'failed', error: describe(thrown, 0) });
+    post({ t: 'failed', error: describe(thrown, 0), ...(hasEngineFailed && { isEngine: true }) });
   } finally {
     if (codeUrl !== url) revokeObjectURL(codeUrl);
   }

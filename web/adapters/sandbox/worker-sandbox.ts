@@ -13,6 +13,7 @@ import { failure, success, type Outcome } from '../../kernel/lib/outcome.ts';
 import type { Cancel, Clock, Sandbox } from '../../kernel/platform.ts';
 import { sandboxFramesMax } from '../../kernel/protocol/donors/usable-cores.ts';
 import { CodeCacheStore } from './code-cache-store.ts';
+import { EngineHealth } from './engine-health.ts';
 import { layerSources } from './layer-sources.ts';
 import { asStoppable, refusalOf, supportOf, type WasmPolicy } from './stoppable-code.ts';
 import { serviceWorkers } from '../storage/site-data.ts';
@@ -61,6 +62,7 @@ interface WarmFrame {
 export function workerSandbox(options: WorkerSandboxOptions): Sandbox {
   const { clock, url = '/sandbox.html', wasm } = options;
   const codeCaches = new CodeCacheStore(clock);
+  const health = new EngineHealth(clock);
   const nextTurn = () => new Promise<void>((resolve) => clock.after(0, resolve));
   let keepWarm = false;
   let warm: WarmFrame | undefined;
@@ -158,6 +160,8 @@ export function workerSandbox(options: WorkerSandboxOptions): Sandbox {
 
   return {
     async open(requested, host) {
+      const refusal = health.refusalOf(requested.runtime);
+      if (refusal !== undefined) return refusal;
       const stoppable = wasm ? await asStoppable(requested, wasm) : success(requested);
       if (!stoppable.ok) return stoppable;
       const job = stoppable.value;
@@ -184,7 +188,7 @@ export function workerSandbox(options: WorkerSandboxOptions): Sandbox {
           { port: frame.port, process, remove: (mayBeRunning) => closeFrame(frame, mayBeRunning) },
           { job, engine: engine.value, modules: modules.value, codeCache },
           clock,
-          host,
+          { ...host, event: (event) => host.event(health.review(job, event)) },
         ),
       );
     },
@@ -195,6 +199,7 @@ export function workerSandbox(options: WorkerSandboxOptions): Sandbox {
     missingEngineBytes: async (runtime) =>
       (await engineLoader.shared(runtime)?.missingBytes()) ?? 0,
     watchDownloads: (listener) => engineLoader.watchDownloads(listener),
+    lacksEngine: (runtime) => health.refusalOf(runtime) !== undefined,
     webKit: () => wasm && supportOf(wasm),
     sharedEngine: (runtime) => (options.sharesEngines ? engineLoader.shared(runtime) : undefined),
     allowGrace: (on) => process.allowGrace(on),

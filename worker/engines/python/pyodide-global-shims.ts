@@ -8,6 +8,8 @@ import { rewindableRegistry } from './restore-point.ts';
 export const filesUrl = 'https://files.invalid/';
 
 const files = new Map<string, Uint8Array<ArrayBuffer>>();
+/** Pyodide only logs a module that the browser refuses, and then waits for ever. */
+let onRefused: ((error: unknown) => void) | undefined;
 
 async function fetch(url: unknown) {
   const bytes = files.get(String(url).slice(filesUrl.length));
@@ -23,8 +25,15 @@ const shims = [
   [
     WebAssembly,
     'instantiateStreaming',
-    async (response: ReturnType<typeof fetch>, imports: WebAssembly.Imports) =>
-      WebAssembly.instantiate((await response).bytes!, withTimeZoneHook(withClockHook(imports))),
+    async (response: ReturnType<typeof fetch>, imports: WebAssembly.Imports) => {
+      try {
+        const { bytes } = await response;
+        return await WebAssembly.instantiate(bytes!, withTimeZoneHook(withClockHook(imports)));
+      } catch (error) {
+        onRefused?.(error);
+        throw error;
+      }
+    },
   ],
 ] as const;
 
@@ -52,7 +61,10 @@ export async function withShimmedFetch<T>(
   for (const [name, bytes] of Object.entries(sharedFiles)) files.set(name, bytes);
   const uninstall = installShims();
   try {
-    return await load();
+    return await new Promise<T>((resolve, reject) => {
+      onRefused = reject;
+      load().then(resolve, reject);
+    });
   } finally {
     uninstall();
     files.clear();

@@ -2,6 +2,7 @@
 import { expect, test } from 'vitest';
 import { stackOverflow } from '../../../kernel/lib/jobs/interpreter-crash.ts';
 import type { WebKitSupport } from '../../../kernel/protocol/donors/offer.ts';
+import type { Sandbox } from '../../../kernel/platform.ts';
 import { scriptedSandbox, type Scripted } from '../../../kernel/testing/scripted-sandbox.ts';
 import { TestNetwork, tripled, tripleIn } from '../testing/test-network.ts';
 
@@ -47,6 +48,33 @@ test('a module that Safari refuses to load is left to another browser', async ()
   await net.clock.advance(120_000);
   for (const name of ['late', 'later']) await net.join(name, true);
   expect(await net.settle(job.values())).toEqual(tripled(4));
+});
+
+test('a donor whose engine does not start fails no job, and takes no further one', async () => {
+  const net = await groupOf(0, 0);
+  const load = () => ({ index: 0, name: 'CompileError', message: 'Invalid module.', stack: '' });
+  const broken = scriptedSandbox(net.clock, () => overflow, { load });
+  const sandbox: Sandbox = {
+    ...broken,
+    open: (job, host) =>
+      broken.open(job, {
+        ...host,
+        event: (event) =>
+          host.event(event.type === 'failed' ? { ...event, isEngine: true } : event),
+      }),
+    lacksEngine: () => broken.opened.length > 0,
+  };
+  await net.join('phone', true, { sandbox });
+  const first = await net.map(4);
+  await net.clock.advance(60_000);
+  const tries = broken.opened.length;
+  const second = await net.map(5);
+  await net.clock.advance(60_000);
+  expect((await net.settle(second.status())).message).toContain('missing the runtime');
+  expect(broken.opened).toHaveLength(tries);
+  await net.join('laptop', true);
+  expect(await net.settle(first.values())).toEqual(tripled(4));
+  expect(await net.settle(second.values())).toEqual(tripled(5));
 });
 
 test.each([0, 1])(

@@ -25,7 +25,8 @@ const messages = {
   },
   unloadable: { there: 'This donor cannot load the job’s code.', many: 'cannot load the code' },
   'no-engine': {
-    there: 'This donor’s tab lacks the job’s runtime. It is outdated and must be reloaded.',
+    there:
+      'This donor cannot start the job’s runtime. Its tab needs a reload, or its browser an update.',
     many: 'missing the runtime',
   },
   'no-wasm': {

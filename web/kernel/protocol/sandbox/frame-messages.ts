@@ -267,7 +267,7 @@ export type WorkerToFrame =
   | (PausedMessage & { readonly token: string })
   | { readonly t: 'preloaded' }
   | RewoundMessage
-  | { readonly t: 'failed'; readonly error: SandboxError }
+  | { readonly t: 'failed'; readonly error: SandboxError; readonly isEngine?: true }
   /** `lines`: what these items wrote to their logs and was not sent yet. */
   | { readonly t: 'results'; readonly results: SandboxResults; readonly lines: readonly LogLine[] }
   | { readonly t: 'progress'; readonly index: number; readonly fraction: number }
@@ -365,7 +365,9 @@ export function parseWorkerMessage(
       return parseRewound(message);
     case 'failed': {
       const error = parseError(message['error'], 0, 1);
-      return error && { t: 'failed', error };
+      return (
+        error && { t: 'failed', error, ...(message['isEngine'] === true && { isEngine: true }) }
+      );
     }
     case 'results': {
       const results = expected && parseResults(message['results'], expected);
@@ -445,7 +447,12 @@ export function parseFrameMessage(
       return { t: 'event', event: { type: event['type'] } };
     case 'failed': {
       const error = parseError(event['error'], 0, 1);
-      return error && { t: 'event', event: { type: 'failed', error } };
+      return (
+        error && {
+          t: 'event',
+          event: { type: 'failed', error, ...(event['isEngine'] === true && { isEngine: true }) },
+        }
+      );
     }
     case 'results': {
       const results = expected && parseResults(event['results'], expected);

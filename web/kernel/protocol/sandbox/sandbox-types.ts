@@ -205,9 +205,14 @@ export type SandboxEvent =
   | { readonly type: 'ready' }
   /**
    * The code could not be loaded: it cannot be parsed, throws while loading, has no default
-   * function, or took too long.
+   * function, or took too long. `isEngine`: the runtime's own start failed, before any of that.
    */
-  | { readonly type: 'failed'; readonly error: SandboxError; readonly timedOut?: true }
+  | {
+      readonly type: 'failed';
+      readonly error: SandboxError;
+      readonly timedOut?: true;
+      readonly isEngine?: true;
+    }
   | { readonly type: 'results'; readonly results: SandboxResults }
   /** All items of the span have been reported. */
   | { readonly type: 'finished' }

@@ -218,7 +218,9 @@ export class SandboxPool {
           evictOldest(this.#loadTimeouts, 256);
         }
         if (event.type === 'ready') resolve(success({ state: 'ready', sandbox }));
-        if (event.type === 'failed')
+        if (event.type === 'failed' && event.isEngine)
+          resolve(failure('not-found', event.error.message));
+        else if (event.type === 'failed')
           resolve(
             success({ state: 'unloadable', error: event.error, timedOut: event.timedOut === true }),
           );

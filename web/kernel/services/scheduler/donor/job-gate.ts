@@ -2,6 +2,7 @@
 import type { IdentityId, JobId } from '../../../lib/ids.ts';
 import type { MemoryShortfall } from '../../../lib/jobs/activity.ts';
 import type { TrafficAllowance } from '../../../lib/traffic-allowance.ts';
+import type { Platform } from '../../../platform.ts';
 import type { JobSummary } from '../../../protocol/contracts/ledger.ts';
 import type { ScopedBus } from '../../../service.ts';
 import { hasUndecidedItems, isJobActive } from '../job-predicates.ts';
@@ -26,7 +27,10 @@ export class JobGate {
   readonly #downloadBytes = new Map<JobId, number>();
 
   constructor(
-    private readonly bus: ScopedBus & { readonly traffic: TrafficAllowance },
+    private readonly bus: ScopedBus & {
+      readonly traffic: TrafficAllowance;
+      readonly platform: Pick<Platform, 'sandbox'>;
+    },
     private readonly view: DonorView,
     private readonly parts: ClaimedParts,
     private readonly memory: MemoryBudget,
@@ -127,12 +131,15 @@ export class JobGate {
     const lacksStorage =
       own.length > commitsMax(workers) ||
       stalled.length > stalledSubmittersMax * commitsMax(workers);
+    const lacksEngine = this.bus.platform.sandbox.lacksEngine?.(job.manifest.runtime) === true;
     return refusalOf({
       self: self.identity,
       job,
       resources: scope.isClosed ? undefined : resources,
       hasWork,
-      backoff: this.backoff.get(job.id)?.code ?? (lacksStorage ? 'no-storage' : undefined),
+      backoff:
+        this.backoff.get(job.id)?.code ??
+        (lacksEngine ? 'no-engine' : lacksStorage ? 'no-storage' : undefined),
       hasOutgrownMemory: this.memory.isOutgrownBy(job.id),
       exceedsAllowance: this.#exceedsAllowance(job.id),
       hasMemory: this.memory.hasRoomFor(job, resources?.limits.memoryMiB ?? 0, workers),
