@@ -11,7 +11,7 @@ import { mergeSnapshots } from '../../kernel/protocol/checkpoints/merge-snapshot
 import { killedWorkerMsMax } from '../../kernel/limits.ts';
 import { failure, success, type Outcome } from '../../kernel/lib/outcome.ts';
 import type { Cancel, Clock, Sandbox } from '../../kernel/platform.ts';
-import { sandboxFramesMax } from '../../kernel/protocol/donors/usable-cores.ts';
+import { sandboxFramesMax } from '../../kernel/protocol/contracts/usable-cores.ts';
 import { CodeCacheStore } from './code-cache-store.ts';
 import { EngineHealth } from './engine-health.ts';
 import { layerSources } from './layer-sources.ts';

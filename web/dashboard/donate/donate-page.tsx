@@ -21,7 +21,7 @@ import { HistoryCard } from '../usage/history-card.tsx';
 import { LastHourChart } from './last-hour-chart.tsx';
 import { JobDialog } from '../moderation/job-dialog.tsx';
 import { LimitsCard } from './limits/limits-card.tsx';
-import { usableCores } from '../../kernel/protocol/donors/usable-cores.ts';
+import { usableCores } from '../../kernel/protocol/contracts/usable-cores.ts';
 import { MemorySaverHint } from './memory-saver-notices.tsx';
 import { MemoryNote } from './memory-note.tsx';
 import { remedyOf } from './remedies.ts';

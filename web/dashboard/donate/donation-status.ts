@@ -1,7 +1,7 @@
 // Derives the Donate page's heading and status text from the kernel's resource state.
 import type { Running } from '../../kernel/protocol/contracts/executor.ts';
 import type { ResourceState } from '../../kernel/protocol/contracts/resources.ts';
-import { usableCores } from '../../kernel/protocol/donors/usable-cores.ts';
+import { usableCores } from '../../kernel/protocol/contracts/usable-cores.ts';
 import { describeLoading } from '../../data/text/describe-activity.ts';
 import { percent, plural, formatWholeSeconds } from '../../data/text/format.ts';
 import { localReasonMessage } from '../../kernel/protocol/donors/idle-reasons.ts';

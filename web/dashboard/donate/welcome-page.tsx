@@ -1,4 +1,4 @@
-import { usableCores } from '../../kernel/protocol/donors/usable-cores.ts';
+import { usableCores } from '../../kernel/protocol/contracts/usable-cores.ts';
 import { nameOf } from '../../kernel/lib/identity/generated-names.ts';
 import type { Member } from '../../kernel/protocol/contracts/membership.ts';
 import { FirstJobButton } from '../job/first-job.tsx';

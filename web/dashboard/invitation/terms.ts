@@ -2,7 +2,7 @@
 // can sense, and on the limits that apply after joining.
 import { bytes, plural } from '../../data/text/format.ts';
 import { defaultLimits } from '../../kernel/protocol/contracts/default-limits.ts';
-import { usableCores } from '../../kernel/protocol/donors/usable-cores.ts';
+import { usableCores } from '../../kernel/protocol/contracts/usable-cores.ts';
 import { isMobile } from '../shell/is-mobile.ts';
 import type { Invitation } from '../sources/profile-source.ts';
 

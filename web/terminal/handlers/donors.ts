@@ -9,8 +9,6 @@ import { dataFolder } from '../../client/node/folders.ts';
 import { findNetworkFolder, labelFolder } from '../../client/node/network-folder.ts';
 import { fetchSiteId } from '../../client/node/site-identity.ts';
 import { parseSiteUrl } from '../../client/node/site.ts';
-import { workerMiB } from '../../kernel/protocol/contracts/resources.ts';
-import { workersPerTabMax } from '../../kernel/protocol/donors/usable-cores.ts';
 import type { DonorsCommand } from '../commands/donors.ts';
 import { untilInterrupted, stderrReporter, type CommandContext } from '../command-context.ts';
 import { waitForSite } from './wait-for-site.ts';
@@ -57,11 +55,8 @@ export async function runDonors(
       donors.push(await HeadlessDonor.start(address, limits, { folder, runsOthersCode: true }));
       console.log(`donor ${donors.length} of ${count}: ${donors.at(-1)!.name}`);
     }
-    const cores = (await donors[0]?.cores()) ?? Infinity;
-    if (cores < (limits.cores ?? 1))
-      stderrReporter(context)(
-        `Each donor computes on ${cores} of the ${limits.cores} cores that you allow. It needs a core of this machine and ${workerMiB} MiB of --memory for each, and runs at most ${workersPerTabMax}. For more than that, start several donors.`,
-      );
+    const shortfall = await donors[0]?.coreShortfall(limits.cores ?? 1);
+    if (shortfall !== undefined) stderrReporter(context)(shortfall);
     if (!signal.aborted) console.log('All are donating. Press Ctrl-C to stop.');
     await untilInterrupted(signal);
     if (locked !== undefined)

@@ -5,7 +5,8 @@ import type { Page } from 'playwright-core';
 import { backoffMs } from '../../../kernel/lib/async/backoff.ts';
 import { replacedLinkMessage } from '../../../kernel/lib/identity/invite-link.ts';
 import { defaultLimits } from '../../../kernel/protocol/contracts/default-limits.ts';
-import { usableCores } from '../../../kernel/protocol/donors/usable-cores.ts';
+import { workerMiB } from '../../../kernel/protocol/contracts/resources.ts';
+import { usableCores, workersPerTabMax } from '../../../kernel/protocol/contracts/usable-cores.ts';
 import { LullError, messageOf } from '../../sdk/errors.ts';
 import type { Limits } from '../../api/types.ts';
 import { siteLinkOf, type SiteAddress } from '../site.ts';
@@ -74,12 +75,15 @@ export class HeadlessDonor {
     }
   }
 
-  /** How many cores it computes on. */
-  async cores(): Promise<number> {
+  /** Explains why it computes on fewer cores than `asked`; undefined if it does not. */
+  async coreShortfall(asked: number): Promise<string | undefined> {
     const { limits, coresOfMachine } = await this.page.evaluate(
       () => globalThis.lull.metrics().resources,
     );
-    return usableCores(limits, coresOfMachine);
+    const cores = usableCores(limits, coresOfMachine);
+    return cores >= asked
+      ? undefined
+      : `Each donor computes on ${cores} of the ${asked} cores that you allow. Each needs a core of this machine and ${workerMiB} MiB of --memory, and one donor uses at most ${workersPerTabMax}: for more, start several.`;
   }
 
   /** Makes the donor track a job whose home is another group. */

@@ -1,6 +1,6 @@
 // The donor's limits. Each change is sent once the slider has settled, and the kernel stores it.
 import type { Limits, ResourceState } from '../../../kernel/protocol/contracts/resources.ts';
-import { usableCores, workersPerTabMax } from '../../../kernel/protocol/donors/usable-cores.ts';
+import { usableCores, workersPerTabMax } from '../../../kernel/protocol/contracts/usable-cores.ts';
 import { useCommand, useDeps } from '../../shell/deps.ts';
 import { Notice } from '../../shell/shell.tsx';
 import { bytes, plural, formatWholeSeconds } from '../../../data/text/format.ts';

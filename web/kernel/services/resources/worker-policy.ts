@@ -21,7 +21,7 @@ import {
   isOverridableReason,
   type ReasonCode,
 } from '../../protocol/donors/idle-reasons.ts';
-import { usableCores } from '../../protocol/donors/usable-cores.ts';
+import { usableCores } from '../../protocol/contracts/usable-cores.ts';
 import {
   evaluateConstraints,
   noConstraints,

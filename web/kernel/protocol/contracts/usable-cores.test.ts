@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { defaultLimits } from '../contracts/default-limits.ts';
+import { defaultLimits } from './default-limits.ts';
 import { usableCores } from './usable-cores.ts';
 
 test.each([

@@ -1,6 +1,6 @@
 // How many cores a donor's tab really computes on. The kernel, the pages and the command line all
 // take the number from here.
-import { workerMiB, type Limits } from '../contracts/resources.ts';
+import { workerMiB, type Limits } from './resources.ts';
 
 /** Each sandbox has a WebAssembly memory, and one Chromium process refuses its 126th. */
 export const sandboxFramesMax = 64;
