@@ -1,4 +1,4 @@
-// Makes JavaScript's own sources of randomness repeatable, for jobs with a seed.
+// Makes JavaScript's own sources of randomness repeatable, for jobs that are seeded or checked.
 
 interface Scope {
   readonly Math: Pick<Math, 'random'>;

@@ -2,6 +2,7 @@
 // global scope, has the job's engine load the code, and runs items in sequence. Untrusted code
 // shares this realm and may break whatever it reaches here. That only breaks its own results,
 // because the relay (frame-relay.ts) refuses invalid messages.
+import { hexOf } from '../../web/kernel/lib/bytes/bytes.ts';
 import { isIsolated } from '../../web/kernel/lib/jobs/runtimes.ts';
 import { pinLocaleAndTimeZone } from '../../web/data/values/pin-locale.ts';
 import { zoneOffsets } from '../../web/data/values/zone-offsets.ts';
@@ -50,6 +51,9 @@ import { quietConsole, TaskLog } from './task-log.ts';
 import { scrub } from './scrub-globals.ts';
 import { provideRandomUUID } from './random-uuid.ts';
 import { seedGlobals } from '../item/seeded-globals.ts';
+import { providePortableMath } from '../math/portable-math.ts';
+import { replacePowers } from '../math/replace-powers.ts';
+import { unsignNaNs } from '../math/unsign-nans.ts';
 import { capWebAssembly } from './wasm-memory-limit.ts';
 import { pollWebAssembly } from './wasm-termination.ts';
 import { ActivityGate } from './activity-gate.ts';
@@ -151,7 +155,7 @@ let currentTimeout: ItemTimeout;
 /** The `task.checkpoint` state from which the current item resumed. */
 let currentCheckpoint: Uint8Array | undefined;
 /**
- * Behind `Math.random` and `crypto` in a JavaScript job with a seed: one stream while the module
+ * Behind `Math.random` and `crypto` in a seeded or checked JavaScript job: one stream while the module
  * loads, then one per item.
  */
 let globalRandom: ItemRandom | undefined;
@@ -380,7 +384,10 @@ async function open({
     if (engine === undefined) {
       const contained = replaceDynamicImports(job.app ? instrumentScopes(code) : code);
       if (contained !== code) provideImportStandIn(globalThis);
-      const source = job.withPolls ? withPolls(contained) : contained;
+      const polled = job.withPolls ? withPolls(contained) : contained;
+      // After the polls, which would take the power for a slow call, and poll in every iteration.
+      const source = job.portableMath ? replacePowers(polled) : polled;
+      if (job.portableMath) providePortableMath(globalThis);
       if (source !== code)
         codeUrl = createObjectURL(new BrowserBlob([source], { type: 'text/javascript' }));
       if (code.includes(setTimeZoneKey))
@@ -425,8 +432,11 @@ async function open({
     };
     provideRandomUUID(crypto);
     let draws = 0;
-    if (seeded && engine === undefined) {
-      globalRandom = itemRandom(seed, -1, undefined, 'globals');
+    if ((seeded || job.repeatsRandom) && engine === undefined) {
+      // If all workers loaded with the same numbers, a generator that the module seeds with them
+      // would repeat in each, and donors would agree on that. With their own, they disagree.
+      const isShared = seeded || code.includes('allowRandomAtLoad');
+      globalRandom = itemRandom(isShared ? seed : randomSeed(), -1, undefined, 'globals');
       const random = () => {
         draws++;
         return globalRandom!();
@@ -441,7 +451,7 @@ async function open({
     gate.close();
     // Whether a number became a constant or the seed of a generator cannot be observed, so the
     // author has to say.
-    if (draws > 0 && !program.allowRandomAtLoad && !job.runsOnce)
+    if (seeded && draws > 0 && !program.allowRandomAtLoad && !job.runsOnce)
       throw new LoadError(randomAtLoadRefusal);
     const meter = program.meter ?? new Meter({ files: true });
     task = {
@@ -460,6 +470,8 @@ async function open({
     if (codeUrl !== url) revokeObjectURL(codeUrl);
   }
 }
+
+const randomSeed = () => hexOf(crypto.getRandomValues(new Uint8Array(32)));
 
 function withPolls(code: string): string {
   const source = poll === undefined ? code : insertPolls(code);
@@ -595,6 +607,7 @@ async function runSpan(span: SentSpan): Promise<void> {
         result = await unlessExited(result);
       }
       value = encodeResult(result, job.resultItemBytesMax, 'result', encodeOutput);
+      if (job.portableMath) unsignNaNs(value);
       if (exitOnUncaught) await unlessExited(rejectionsReported(gate));
     } catch (thrown) {
       value = nothing;

@@ -81,22 +81,28 @@ test('Firefox computes a job from Chromium, and vice versa', async () => {
   });
 });
 
-test('Chromium and Firefox differ in the last digits: the job says so, and both remedies work', async () => {
+test('Chromium and Firefox agree on floats and random numbers, unless the job is for one engine', async () => {
   const { page } = group.submitter;
   await donate(group.donors[0]!.page);
   await inFirefox.evaluate(give, [true, limits] as const);
+  const code = `const libraryId = Math.random();
+  const row = (n) => [Math.sin(n), Math.tanh(n / 99), Math.hypot(n / 3, 0.7), (n / 7) ** 5, n % 0];
+  export default (length) => ({
+    table: Float64Array.from(Array.from({ length }, (_, n) => row(n)).flat()),
+    drawn: [Math.random(), crypto.randomUUID(), crypto.getRandomValues(new Uint32Array(2)).join()],
+  });`;
   const submit = (more: Pick<JobSpec, 'compare'>) =>
-    page.evaluateHandle((options) => {
-      const table = (length: number) =>
-        Array.from({ length }, (_, n) => [Math.sin(n), Math.tanh(n / 99), Math.hypot(n / 3, 0.7)]);
-      return globalThis.lull.map(table, [300], { redundancy: 2, ...options });
-    }, more);
-  const exact = await submit({});
-  await expect
-    .poll(() => exact.evaluate((job) => job.reason), { timeout: 60_000 })
-    .toContain('differ in the last digits');
+    page.evaluateHandle(
+      (job) => globalThis.lull.map(job.code, [300, 300], { redundancy: 2, ...job.more }),
+      { code, more },
+    );
+  const drawnBy = async (job: Awaited<ReturnType<typeof submit>>) =>
+    ((await job.evaluate((one) => one.values())) as { drawn: unknown[] }[]).flatMap(
+      ({ drawn }) => drawn,
+    );
+  const exact = await drawnBy(await submit({}));
   const close = await submit({ compare: { close: 1e-9 } });
-  expect(await close.evaluate((job) => job.done)).toBe('done');
+  expect(new Set([...exact, ...(await drawnBy(close))]).size).toBe(12);
   const same = await submit({ compare: { sameEngine: true } });
   await expect
     .poll(() => same.evaluate(async (job) => (await job.status()).message), {

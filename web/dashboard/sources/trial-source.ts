@@ -83,6 +83,7 @@ const trialSemantics = (
     input: { items: Math.max(0, ...indices) + 1 },
     createdAt: Date.now(),
     redundancy,
+    votes: 3,
     seed: seed?.toString(),
     ...localSettings({ timeZone, locale }),
   });

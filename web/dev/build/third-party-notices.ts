@@ -75,6 +75,13 @@ export const siteNotices = (): Notice[] => [
       'Software incorporated in Python: https://docs.python.org/3/license.html',
     ].join('\n'),
   },
+  {
+    title: "fdlibm, from which the sandbox's Math functions are ported",
+    text: [
+      'Copyright (C) 1993-2004 by Sun Microsystems, Inc. All rights reserved.',
+      'Permission to use, copy, modify, and distribute this software is freely granted, provided that this notice is preserved.',
+    ].join('\n'),
+  },
   { title: 'Sample data', text: read(root, 'public/samples/SOURCES.md') },
 ];
 

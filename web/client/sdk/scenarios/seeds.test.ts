@@ -5,6 +5,8 @@ import {
   reduceSemanticsOf,
   semanticsOf,
 } from '../../../kernel/protocol/sandbox/clock-and-seed-semantics.ts';
+import type { Semantics } from '../../../kernel/protocol/sandbox/sandbox-types.ts';
+import { jobId } from '../../../kernel/lib/ids.ts';
 import { scriptedSandbox } from '../../../kernel/testing/scripted-sandbox.ts';
 import { TestGroup } from '../../../kernel/testing/test-group.ts';
 import { checkSpec } from '../spec/validate-spec.ts';
@@ -46,6 +48,17 @@ test('the seed determines the random numbers, but neither the clock nor secrets'
   const python = await opened({ runtime: 'python', code: 'def run(item, task): return item' });
   expect([python.version, python.seeded, python.checked]).toEqual([5, undefined, undefined]);
   expect(python).not.toHaveProperty('formerIntegers');
+});
+
+test('a checked job repeats its random numbers and its Math, unless it was stored without', async () => {
+  const { group, submitter } = await groupOf();
+  const job = await group.clock.finish(lullOf(group, submitter).submit({ ...spec, redundancy: 2 }));
+  const { manifest } = (await group.summary(submitter, jobId(job.id)))!;
+  const flagsOf = ({ repeatsRandom, portableMath }: Semantics) => [repeatsRandom, portableMath];
+  expect(flagsOf(semanticsOf('id', manifest))).toEqual([true, true]);
+  expect(flagsOf(semanticsOf('id', { ...manifest, math: 1 }))).toEqual([true, undefined]);
+  expect(flagsOf(semanticsOf('id', { ...manifest, votes: 2 }))).toEqual([undefined, undefined]);
+  expect(flagsOf(reduceSemanticsOf('id', manifest))).toEqual([undefined, undefined]);
 });
 
 test('stored jobs keep their semantics', () => {

@@ -28,7 +28,7 @@ export async function checkingFields(
   const reply = redundancy === 'adaptive' ? await ledgerClient.listReliableDonors(bus) : undefined;
   const trusted = reply?.ok ? reply.value.body.known : [];
   return {
-    votes: 2,
+    votes: 3,
     ...(trusted.length > 0 && { known: trusted }),
     ...(compare.close !== undefined && { close: compare.close }),
     ...(compare.module !== undefined && { comparator: compare.module }),

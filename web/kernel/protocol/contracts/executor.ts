@@ -200,6 +200,8 @@ const ownProgram = {
       seeded: v.exactOptional(v.literal(true)),
       secretSeed: v.exactOptional(text(64)),
       items: v.exactOptional(natural),
+      repeatsRandom: v.exactOptional(v.literal(true)),
+      portableMath: v.exactOptional(v.literal(true)),
       runsOnce: v.exactOptional(v.literal(true)),
       ...localSettingsEntries,
     }),

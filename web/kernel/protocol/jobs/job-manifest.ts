@@ -214,9 +214,10 @@ export const jobManifestSchema = v.strictObject({
   math: v.optional(natural),
   /**
    * The version of rule 14. Jobs without it have no closing checks, and their seals do not cover
-   * `near`.
+   * `near`. From 3, JavaScript's random numbers and `Math` are the same on all donors, and a job
+   * fails after a few nondeterministic items.
    */
-  votes: v.optional(v.literal(2)),
+  votes: v.optional(v.picklist([2, 3])),
   /** The version of the rules for default integers, in a Python job (formats/job-rules.ts). */
   integers: v.optional(v.picklist([2, integersVersion])),
   /**
@@ -288,7 +289,8 @@ export type Checking = Pick<
 export const sealedHashOf = (
   manifest: JobManifest,
   answer: { readonly resultHash: string; readonly near?: string | undefined },
-): string => (manifest.votes === 2 ? answer.resultHash + (answer.near ?? '') : answer.resultHash);
+): string =>
+  manifest.votes !== undefined ? answer.resultHash + (answer.near ?? '') : answer.resultHash;
 
 /** Whether its items can be checkpointed at any time, without their cooperation. */
 export const isStoppable = (manifest: JobManifest): boolean =>

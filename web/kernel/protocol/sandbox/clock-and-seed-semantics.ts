@@ -11,7 +11,7 @@ const seededEpochSpanMs = 365 * 86_400_000;
 
 type SemanticFields = Pick<
   JobManifest,
-  'v' | 'createdAt' | 'redundancy' | 'rerun' | 'open' | 'timeZone' | 'locale'
+  'v' | 'createdAt' | 'redundancy' | 'rerun' | 'open' | 'timeZone' | 'locale' | 'votes' | 'math'
 > & {
   readonly seed?: string | undefined;
   readonly input: { readonly items: number };
@@ -23,6 +23,7 @@ export function semanticsOf(jobId: string, manifest: SemanticFields): Semantics 
   const former = formerSemanticsOf(jobId, manifest);
   if (manifest.v < 5) return former;
   const { createdAt, rerun, open, input, timeZone = 'UTC', locale = 'en-US' } = manifest;
+  const isRepeated = manifest.votes === 3 && isChecked(manifest);
   return {
     ...former,
     version: 5,
@@ -30,6 +31,8 @@ export function semanticsOf(jobId: string, manifest: SemanticFields): Semantics 
     timeZone,
     locale,
     ...(former.seeded && { secretSeed: jobId }),
+    ...(isRepeated && { repeatsRandom: true }),
+    ...(isRepeated && manifest.math === undefined && { portableMath: true }),
     ...(!open && { items: (rerun ?? input).items }),
   };
 }
@@ -54,6 +57,7 @@ function formerSemanticsOf(jobId: string, manifest: SemanticFields): Semantics {
  * random numbers.
  */
 export function reduceSemanticsOf(jobId: string, manifest: SemanticFields): Semantics {
-  const semantics = semanticsOf(jobId, manifest);
+  // Nobody repeats this step, so it keeps the browser's own numbers.
+  const { repeatsRandom: _, portableMath: __, ...semantics } = semanticsOf(jobId, manifest);
   return { ...semantics, seed: hashOf(`lull reduce ${semantics.seed}`), runsOnce: true };
 }

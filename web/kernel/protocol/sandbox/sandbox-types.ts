@@ -49,6 +49,10 @@ export interface Semantics extends Partial<LocalSettings> {
   readonly secretSeed?: string;
   /** From version 5: how many items the job has, unless it is open. */
   readonly items?: number;
+  /** With `votes: 3`: `Math.random` and `crypto` follow `seed`, even if not `seeded`. */
+  readonly repeatsRandom?: true;
+  /** With `votes: 3`, unless the job is for one engine: all compute the same bits (worker/math). */
+  readonly portableMath?: true;
   /** A reduce step: the code is loaded and called only once. */
   readonly runsOnce?: true;
   /** A Python job from before the current rules for default integers (formats/job-rules.ts). */

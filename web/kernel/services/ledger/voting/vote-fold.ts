@@ -107,7 +107,7 @@ export class Votes {
     this.#quorum = quorumOf(manifest);
     this.#rules = votesByItem(manifest) ? currentVotingRules(manifest) : legacyVotingRules;
     this.#convictions = this.#rules.convictsByOneVote ? undefined : new Convictions(manifest);
-    this.#hasClosingChecks = redundancy === 'adaptive' && manifest.votes === 2;
+    this.#hasClosingChecks = redundancy === 'adaptive' && manifest.votes !== undefined;
     this.#records = new TrackRecords(manifest, job);
   }
 
