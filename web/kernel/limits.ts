@@ -316,7 +316,9 @@ export const redundancyMax = 5;
 export const ownMachinesMax = 2;
 /** A disputed part is split into at most this many. */
 export const splitFanOut = 16;
-/** A job fails as nondeterministic once most of its first 64, 128, 256... items have. */
+/** A job fails as nondeterministic once this many items in a row have. */
+export const nondeterministicRunMin = 4;
+/** It also does once most of its first 64, 128, 256... items have. */
 export const nondeterministicItemsMin = 64;
 /**
  * The probability that an honest donor of a flaky function is ever convicted in one ledger is below

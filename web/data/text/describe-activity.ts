@@ -101,11 +101,11 @@ const describeShortfall = ({ neededMiB, allowedMiB }: MemoryShortfall) =>
 function describeDelay(delay: DelayCause): string {
   switch (delay.cause) {
     case 'rounding':
-      return 'Results differ in the last digits between browsers. Submit the job with a tolerance, or for one engine only.';
+      return 'Results differ in the last digits. If no donor is faulty, submit the job with a tolerance, or unchecked, with redundancy: 1.';
     case 'comparator':
       return `Results could not be compared. ${delay.message}`;
     case 'tie':
-      return 'Some results differ and need another donor to break the tie.';
+      return `Some results differ and need another donor to break the tie. ${unsteadyAdvice}`;
     case 'ledger-share':
       return "A donor has used up its share of the job's ledger, so others must finish it.";
     case 'item-timeout':
@@ -116,6 +116,11 @@ function describeDelay(delay: DelayCause): string {
       return delay.message;
   }
 }
+
+/** Follows the statement that donors' results differ. */
+export const unsteadyAdvice =
+  'Either a donor is faulty, or the function is nondeterministic: it may return a measured duration or the time, ' +
+  'or depend on earlier items, as through a random generator outside it. To accept unchecked results, submit the job with redundancy: 1.';
 
 function describeFailure(failure: FailureCause): string {
   switch (failure.cause) {
@@ -129,12 +134,10 @@ function describeFailure(failure: FailureCause): string {
     case 'time-limit':
       return `The job reached its processor time limit of ${formatDurationLong(failure.totalMs)}.`;
     case 'nondeterminism': {
-      const cause = failure.disagreement
-        ? describeDelay(failure.disagreement)
-        : 'The function is nondeterministic: take random numbers from task.random() and the time from task.now().';
-      return `Donors got different results for most of the first ${failure.items} items. ${cause}`;
+      const cause = failure.disagreement ? describeDelay(failure.disagreement) : unsteadyAdvice;
+      return `Donors got different results for ${failure.items} items. ${cause}`;
     }
     case 'audit-mismatch':
-      return `The audit failed ${failure.times} times, last at item ${failure.item}. Donors are lying, or the function is nondeterministic.`;
+      return `The audit failed ${failure.times} times, last at item ${failure.item}. Donors are lying, or the function is nondeterministic. To accept unchecked results, submit the job with redundancy: 1.`;
   }
 }

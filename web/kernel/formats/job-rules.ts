@@ -1,6 +1,6 @@
 // The rules that differ for jobs with an earlier manifest version. A stored job keeps the rules
 // under which it was submitted, because its events were written under them.
-import { integersVersion } from '../limits.ts';
+import { integersVersion, nondeterministicRunMin } from '../limits.ts';
 import { isVoted, hasCheckpoints, type JobManifest } from '../protocol/jobs/job-manifest.ts';
 
 const fieldsSinceVersion2: readonly (keyof JobManifest)[] = [
@@ -38,6 +38,10 @@ export const isShardable = (manifest: JobManifest): boolean => manifest.v >= 3;
 
 /** Before version 4, a disputed part fails as a whole, and one lost vote bans a donor. */
 export const votesByItem = (manifest: JobManifest): boolean => manifest.v >= 4 && isVoted(manifest);
+
+/** How many disputed items in a row fail the job. Before `votes: 3`, no number does. */
+export const nondeterministicRunOf = ({ votes }: JobManifest): number =>
+  votes === 3 ? nondeterministicRunMin : Infinity;
 
 /**
  * Whether a long item's copies run in lanes, which any donor may resume (rule 14). With

@@ -5,6 +5,7 @@ import type { JobId } from '../../../kernel/lib/ids.ts';
 import { announcedIn, hashOfPacked } from '../../../kernel/lib/verification/result-hash.ts';
 import { RangeMap } from '../../../kernel/lib/collections/range-map.ts';
 import type { ResultBlob } from '../../../kernel/lib/jobs/result-blob.ts';
+import { unsteadyAdvice } from '../../../data/text/describe-activity.ts';
 import { roundValues } from '../../../kernel/lib/verification/rounded-values.ts';
 import { isWellFormed } from '../../../kernel/lib/encoding/value-codec.ts';
 import { decodeForPython, decodeValue } from '../../../data/values/decode-value.ts';
@@ -303,7 +304,7 @@ export class ResultReader {
     if (hasNoValues(span) || error !== undefined) {
       const nondeterministic = {
         name: 'UnsteadyResult',
-        message: 'The item returns a different result on each run.',
+        message: `Donors got different results for the item. ${unsteadyAdvice}`,
         stack: '',
       };
       const { name, message, stack } = span.checked?.nondeterministic

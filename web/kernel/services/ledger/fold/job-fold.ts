@@ -51,7 +51,7 @@ import { Acceptances } from './acceptance-index.ts';
 import { NondeterministicItems } from './nondeterministic-items.ts';
 import { Votes, type VoteEvent, type VerdictChange } from '../voting/vote-fold.ts';
 import { WorkMeter } from './work-meter.ts';
-import { votesByItem } from '../../../formats/job-rules.ts';
+import { nondeterministicRunOf, votesByItem } from '../../../formats/job-rules.ts';
 import type { JobActivity } from '../../../lib/jobs/activity.ts';
 
 /** By then, the submitter has seen items fail. */
@@ -109,7 +109,7 @@ export class JobFold {
     this.#acceptances = new Acceptances(table);
     this.votes = isVoted(manifest) ? new Votes(manifest, scope?.job) : undefined;
     this.#nondeterministic =
-      scope === undefined && votesByItem(manifest) ? new NondeterministicItems() : undefined;
+      scope === undefined && votesByItem(manifest) ? new NondeterministicItems(nondeterministicRunOf(manifest)) : undefined;
     this.#chain = new AppendChain(manifest, scope?.batch);
     this.leases = new ShardLeases(hasCheckpoints(manifest));
     this.work = new WorkMeter(manifest.itemMs);
@@ -698,7 +698,7 @@ export class JobFold {
   #status(): JobStatus {
     return jobStatusOf(this, this.manifest, {
       isUnloadable: this.#okEvents === 0 && this.#loadFailureCount() >= itemAttemptsMax,
-      nondeterministicPrefix: this.#nondeterministic?.prefix(this.failed, this.#live, this.votes!),
+      nondeterministicItems: this.#nondeterministic?.decisiveCount(this.failed, this.#live, this.votes!),
       longItem: () =>
         this.#interruptions.first((item) => this.undecided(item, item + 1, 1).length > 0),
       timedOutItem: () => this.#firstTimedOut(),

@@ -29,7 +29,7 @@ interface FoldState {
 
 interface StatusFacts {
   readonly isUnloadable: boolean;
-  readonly nondeterministicPrefix: number | undefined;
+  readonly nondeterministicItems: number | undefined;
   /** An undecided item that is repeatedly interrupted. */
   longItem(): LongItem | undefined;
   /** An undecided item that a donor has probably stopped at the time limit. */
@@ -73,13 +73,13 @@ function delayOf(
 function failureOf(
   fold: FoldState,
   { failuresMax }: JobManifest,
-  { isUnloadable, nondeterministicPrefix }: StatusFacts,
+  { isUnloadable, nondeterministicItems }: StatusFacts,
 ): FailureCause | undefined {
   if (isUnloadable) return { cause: 'unloadable', message: fold.loadError };
   if (fold.failed > failuresMax) return { cause: 'failed-items', failed: fold.failed, failuresMax };
-  if (nondeterministicPrefix !== undefined) {
+  if (nondeterministicItems !== undefined) {
     const disagreement = fold.votes!.nondeterminismCause ?? null;
-    return { cause: 'nondeterminism', items: nondeterministicPrefix, disagreement };
+    return { cause: 'nondeterminism', items: nondeterministicItems, disagreement };
   }
   const { abandoned, failedSamples, mismatch } = fold.settings.audit;
   return abandoned ? { cause: 'audit-mismatch', times: failedSamples, item: mismatch } : undefined;

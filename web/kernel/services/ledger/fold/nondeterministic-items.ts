@@ -5,13 +5,15 @@ import type { Range } from '../../../protocol/schemas.ts';
 import type { BatchFold } from './batch-fold.ts';
 
 /**
- * The length of a prefix of the job whose items are mostly nondeterministic; undefined if there is
- * none. Unlike a share of the items decided so far, this cannot be undone by results still in
- * flight.
+ * How many nondeterministic items show that the job's function is: a run of `runMin`, or the most
+ * of a prefix of the job. Undefined if none do. Unlike a share of the items decided so far, this
+ * cannot be undone by results still in flight.
  */
-function nondeterministicPrefix(nondeterministic: readonly Range[]): number | undefined {
-  for (let items = nondeterministicItemsMin; items < 2 * countItems(nondeterministic); items *= 2)
-    if (2 * countItems(intersect(nondeterministic, [[0, items]])) > items) return items;
+function decisiveCount(nondeterministic: readonly Range[], runMin: number): number | undefined {
+  const count = countItems(nondeterministic);
+  if (union(nondeterministic).some(([first, end]) => end - first >= runMin)) return count;
+  for (let items = nondeterministicItemsMin; items < 2 * count; items *= 2)
+    if (2 * countItems(intersect(nondeterministic, [[0, items]])) > items) return count;
   return undefined;
 }
 
@@ -21,7 +23,9 @@ function nondeterministicPrefix(nondeterministic: readonly Range[]): number | un
  */
 export class NondeterministicItems {
   readonly #inShards: Range[] = [];
-  #cached: { readonly failed: number; readonly prefix: number | undefined } | undefined;
+  #cached: { readonly failed: number; readonly count: number | undefined } | undefined;
+
+  constructor(private readonly runMin: number) {}
 
   report(ranges: readonly Range[]): void {
     this.#inShards.push(...ranges);
@@ -29,7 +33,7 @@ export class NondeterministicItems {
   }
 
   /** Cached while `failed`, the count of all failed items, stays the same. */
-  prefix(
+  decisiveCount(
     failed: number,
     batches: readonly BatchFold[],
     votes: { readonly nondeterministic: readonly Range[] },
@@ -41,8 +45,8 @@ export class NondeterministicItems {
       const nondeterministic = runs
         .filter(({ outcome }) => outcome === 'failed')
         .map(({ first, end }): Range => [first, end]);
-      this.#cached = { failed, prefix: nondeterministicPrefix(nondeterministic) };
+      this.#cached = { failed, count: decisiveCount(nondeterministic, this.runMin) };
     }
-    return this.#cached.prefix;
+    return this.#cached.count;
   }
 }
