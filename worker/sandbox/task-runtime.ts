@@ -418,6 +418,7 @@ async function open({
       seed,
       ...(version && { version }),
       ...(checked && { checked }),
+      ...(job.votes && { votes: job.votes }),
       ...(seeded && { seeded }),
       ...(secretSeed && { secretSeed }),
       ...(items !== undefined && { items }),
@@ -432,7 +433,7 @@ async function open({
     };
     provideRandomUUID(crypto);
     let draws = 0;
-    if ((seeded || job.repeatsRandom) && engine === undefined) {
+    if ((seeded || job.votes === 3) && engine === undefined) {
       // If all workers loaded with the same numbers, a generator that the module seeds with them
       // would repeat in each, and donors would agree on that. With their own, they disagree.
       const isShared = seeded || code.includes('allowRandomAtLoad');

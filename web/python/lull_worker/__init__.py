@@ -11,6 +11,7 @@ import os
 import pathlib
 import random
 import sys
+import tempfile
 import time
 import zlib
 from collections.abc import Iterable, Sequence
@@ -65,6 +66,7 @@ from lull_worker.missing_features import (
 from lull_worker.notices import differences, log_once
 from lull_worker.numerics.adaptation import adapt_numpy
 from lull_worker.numerics.overflow_reports import OverflowReports
+from lull_worker.own_durations import measure_own_durations
 from lull_worker.placeholders import (
     PLACEHOLDER_CLASSES,
     DonorLoader,
@@ -83,7 +85,7 @@ from lull_worker.withheld_libraries import withhold_libraries
 __all__ = ["REVISION", "Worker", "call_runner", "load", "record_effects", "run_blocking"]
 __all__ += ["import_filters", "import_numpy", "pickle_results", "refuse_programs"]
 __all__ += ["skip_items", "take_contexts", "track_draws", "track_uses"]
-__all__ += ["job_args_of", "read_time_zone"]
+__all__ += ["job_args_of", "measure_own_durations", "read_time_zone"]
 __all__ += ["keep_generators", "match_local_generators"]
 
 _UNKNOWN_NUMPY_NOTICE = (
@@ -359,8 +361,7 @@ class Worker:
         self._recorder = recorder
         if isinstance(_guard, TraceGuard):
             recorder.remember_inputs((*LOOKUPS, "read"), _guard.may_have_cached)
-        elif _guard is not None and not self.is_checked:
-            # Donors whose results are compared must not report what their earlier calls did.
+        elif _guard is not None:
             recorder.remember_inputs(LOOKUPS, _guard.may_have_cached)
 
     def decode_untrusted(self, data: bytes) -> Any:
@@ -438,6 +439,9 @@ class Worker:
         return state
 
     def _start(self, context: CallContext | None) -> Any:
+        if self.is_checked:
+            # Only the first item to need a temporary name would draw a seed for its generator.
+            vars(tempfile)["_name_sequence"] = None
         self.randomness.begin_item(self._index, context)
         self._local_generators = LocalGenerators(self.randomness.saved_ids())
         self._restored = [self.decode_untrusted(part) for part in self._checkpoint or ()] or [None]

@@ -66,13 +66,13 @@ export class DelegatingSandbox {
       if (!chunks.ok) return chunks;
       shared.push({ ...listed, content: concatBytes(chunks.value) });
     }
-    const { code, args, seed, epochMs, version, seeded = false, checked = false } = job;
+    const { code, args, seed, epochMs, version, votes, seeded = false, checked = false } = job;
     const program = {
       by,
       code: typeof code === 'string' ? code : new TextDecoder().decode(code),
       args: decodeForPython(args),
       shared,
-      semantics: { seed, epochMs, version, seeded, checked },
+      semantics: { seed, epochMs, version, seeded, checked, ...(votes && { votes }) },
     };
     let isAlive = true;
     const emit = (event: SandboxEvent) => void (isAlive && host.event(event));

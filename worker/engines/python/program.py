@@ -13,7 +13,7 @@ from importlib.util import find_spec
 from time import monotonic
 
 from _pyodide._importhook import jsfinder
-from lull_worker import SAFE_INTEGER_MAX, File, UnsupportedValue, Worker, add_error_notes, format_traceback, import_numpy, is_out_of_memory, job_args_of, read_time_zone, run_blocking
+from lull_worker import SAFE_INTEGER_MAX, File, UnsupportedValue, Worker, add_error_notes, format_traceback, import_numpy, is_out_of_memory, job_args_of, measure_own_durations, read_time_zone, run_blocking
 from pyodide import webloop
 from pyodide.ffi import JsBigInt, JsProxy, jsnull, to_js
 from pyodide.webloop import WebLoop
@@ -325,7 +325,7 @@ def preload(functions: JsProxy, *modules: str) -> bool:
         return False  # The job's own import reports it.
 
 
-def open_job(source, functions, version, checked, seeded, secret_seed, epoch_ms):
+def open_job(source, functions, version, checked, votes, seeded, secret_seed, epoch_ms):
     """Runs the user's module and finds its function. Returns how many items one interpreter may run, if that is limited."""
     global outside, worker, entry, takes_task
     outside = functions
@@ -348,6 +348,8 @@ def open_job(source, functions, version, checked, seeded, secret_seed, epoch_ms)
         worker.begin_job(source, outside.retire, version < 5)
         if checked:
             report_sleeps()
+        if votes >= 3:
+            measure_own_durations()
         exec(compile(source, FILE, "exec", dont_inherit=True), module.__dict__)
         entry = getattr(module, "run", None) or getattr(module, "reduce", None)
         if not callable(entry):

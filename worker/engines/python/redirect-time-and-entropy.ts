@@ -70,8 +70,11 @@ export class Environment {
     const { version, checked, seeded } = this.context;
     if (version === undefined) return this.#item?.now() ?? realNow();
     // File timestamps must not advance a virtual clock: the first item of a worker touches more
-    // files than the others.
-    if (!isReadingClock) return realNow();
+    // files than the others. They follow it, because archives and copies carry them into results.
+    if (!isReadingClock)
+      return this.#item && this.context.votes === 3
+        ? Number((this.#clock ??= this.#newClock()).timestamp()) / 1e6
+        : realNow();
     if (checked || (seeded && version === 3))
       return Number((this.#clock ??= this.#newClock()).read('wall')) / 1e6;
     // Browsers count whole milliseconds, which would give many items the same time-based seed.

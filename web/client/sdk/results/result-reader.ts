@@ -2,11 +2,11 @@
 // blob with its value. A result that the submitter has seen is fixed by an `accepted` event and
 // never changes (rule 6).
 import type { JobId } from '../../../kernel/lib/ids.ts';
-import { announcedIn, hashOfPacked } from '../../../kernel/lib/verification/result-hash.ts';
+import { announcedIn } from '../../../kernel/lib/verification/result-hash.ts';
 import { RangeMap } from '../../../kernel/lib/collections/range-map.ts';
 import type { ResultBlob } from '../../../kernel/lib/jobs/result-blob.ts';
 import { unsteadyAdvice } from '../../../data/text/describe-activity.ts';
-import { roundValues } from '../../../kernel/lib/verification/rounded-values.ts';
+import { nearHashOf } from '../../../kernel/protocol/jobs/compared-values.ts';
 import { isWellFormed } from '../../../kernel/lib/encoding/value-codec.ts';
 import { decodeForPython, decodeValue } from '../../../data/values/decode-value.ts';
 import { decodeErrorFields } from '../../../data/values/error-fields.ts';
@@ -342,7 +342,6 @@ export class ResultReader {
     if (shard?.problem !== undefined)
       throw new LullError('not-found', `The bundle with these results is ${shard.problem}.`);
     if (checked === undefined || checked.nondeterministic) return this.#blobs.get(result);
-    const { close } = this.manifest;
     let missing: unknown;
     for (const answer of [{ result, resultHash }, ...checked.others]) {
       try {
@@ -354,7 +353,7 @@ export class ResultReader {
         );
         if (
           values === undefined ||
-          (checked.near !== undefined && hashOfPacked(roundValues(values, close!)) !== checked.near)
+          (checked.near !== undefined && nearHashOf(this.manifest, values) !== checked.near)
         )
           continue;
         // The hash does not cover errors, so one could be slipped in beside the agreed values.

@@ -55,7 +55,11 @@ test.each([2, 4])(
     const { net, job } = await submit(oneNondeterministic, donors, 1_000);
     for (let reading = 0; reading < 2; reading++)
       expect(failedIn(await net.settle(job.results(), 120_000))).toMatchObject([
-        { index: 700, checked: 'disputed', error: { message: expect.stringContaining('redundancy: 1') } },
+        {
+          index: 700,
+          checked: 'disputed',
+          error: { message: expect.stringContaining('redundancy: 1') },
+        },
       ]);
     expect([job.state, job.progress.failed]).toEqual(['done', 1]);
   },
@@ -65,12 +69,15 @@ test.each([
   [2, 2],
   [2, 'adaptive'],
   [4, 2],
-] as const)('a nondeterministic job ends after a few items, with %i donors and %s', async (donors, redundancy) => {
-  const { net, job } = await submit(random, donors, 100_000, redundancy);
-  expect(await net.settle(job.done, 30_000)).toBe('failed');
-  expect(job.reason).toMatch(/nondeterministic.*measured duration.*redundancy: 1/);
-  expect(job.progress.failed).toBeLessThan(32);
-});
+] as const)(
+  'a nondeterministic job ends after a few items, with %i donors and %s',
+  async (donors, redundancy) => {
+    const { net, job } = await submit(random, donors, 100_000, redundancy);
+    expect(await net.settle(job.done, 30_000)).toBe('failed');
+    expect(job.reason).toMatch(/nondeterministic.*measured duration.*redundancy: 1/);
+    expect(job.progress.failed).toBeLessThan(32);
+  },
+);
 
 test('so does a job whose items become nondeterministic late', async () => {
   const late: Flaky = (index, chance) => ({ ms: 40, value: index < 300 ? index : chance() });
@@ -79,12 +86,18 @@ test('so does a job whose items become nondeterministic late', async () => {
   expect(job.reason).toContain('redundancy: 1');
 });
 
-test.each([2, 'adaptive'] as const)('one liar among three is outvoted with %s', async (redundancy) => {
-  const script = (index: number, tab: string) => ({ ms: 40, value: tab === 'tab 1' ? (3 * index) ^ 1 : 3 * index });
-  const net = await TestNetwork.open('liar', { groups: 1, size: 4, script });
-  const job = await net.map(200, { redundancy });
-  expect(await net.settle(job.values(), 120_000)).toEqual(tripled(200));
-});
+test.each([2, 'adaptive'] as const)(
+  'one liar among three is outvoted with %s',
+  async (redundancy) => {
+    const script = (index: number, tab: string) => ({
+      ms: 40,
+      value: tab === 'tab 1' ? (3 * index) ^ 1 : 3 * index,
+    });
+    const net = await TestNetwork.open('liar', { groups: 1, size: 4, script });
+    const job = await net.map(200, { redundancy });
+    expect(await net.settle(job.values(), 120_000)).toEqual(tripled(200));
+  },
+);
 
 test("the submitter's deviating result does not beat the donors", async () => {
   const odd = new Set<number>();

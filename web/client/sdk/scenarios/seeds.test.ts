@@ -54,9 +54,9 @@ test('a checked job repeats its random numbers and its Math, unless it was store
   const { group, submitter } = await groupOf();
   const job = await group.clock.finish(lullOf(group, submitter).submit({ ...spec, redundancy: 2 }));
   const { manifest } = (await group.summary(submitter, jobId(job.id)))!;
-  const flagsOf = ({ repeatsRandom, portableMath }: Semantics) => [repeatsRandom, portableMath];
-  expect(flagsOf(semanticsOf('id', manifest))).toEqual([true, true]);
-  expect(flagsOf(semanticsOf('id', { ...manifest, math: 1 }))).toEqual([true, undefined]);
+  const flagsOf = ({ votes, portableMath }: Semantics) => [votes, portableMath];
+  expect(flagsOf(semanticsOf('id', manifest))).toEqual([3, true]);
+  expect(flagsOf(semanticsOf('id', { ...manifest, math: 1 }))).toEqual([3, undefined]);
   expect(flagsOf(semanticsOf('id', { ...manifest, votes: 2 }))).toEqual([undefined, undefined]);
   expect(flagsOf(reduceSemanticsOf('id', manifest))).toEqual([undefined, undefined]);
 });

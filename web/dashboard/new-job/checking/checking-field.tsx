@@ -183,7 +183,7 @@ function CheckingChoices({ draft, error, onChange }: Props) {
 
 const hints: Readonly<Record<CheckingDraft['compare'], string>> = {
   exact:
-    'Browsers differ in the last digit of functions like Math.sin. If your code uses them, choose another comparison.',
+    'All donors get the same random numbers and Math functions, so most code needs no tolerance.',
   sameEngine: 'Only browsers that compute the same last digits as this one take part.',
   close: 'A relative tolerance, for every number in a result.',
   module: 'A module whose default export gets two results of one item, and returns true or false.',

@@ -13,8 +13,8 @@ describe('diagnostics for globals', () => {
     expect(messages('let fetch; fetch()')).toEqual([]);
     expect(messages('JSON.fetch; typeof window; new Blob()')).toEqual([]);
   });
-  it('flag unseeded randomness', () => {
-    expect(messages('Math.random()')[0]).toMatch(/^info: Use task.random\(\)/);
-    expect(messages('(task) => task.random()')).toEqual([]);
+  it("flag the donor's clock", () => {
+    expect(messages('Date.now()')[0]).toMatch(/^info: Use task.now\(\)/);
+    expect(messages('(task) => task.now() + Math.random()')).toEqual([]);
   });
 });

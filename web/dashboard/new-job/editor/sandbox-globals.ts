@@ -3,14 +3,12 @@ import type { ParsedModule } from '../../../data/text/code/parsed-module.ts';
 import { allowedGlobals, existsOnDonors } from '../../../data/values/allowed-globals.ts';
 import { spanOf, type CodeDiagnostic } from './diagnostics.ts';
 
-/** These differ between runs, so two donors would never agree on a result. */
-const nondeterministic = ['Math.random', 'Date.now'];
-
 export function globalDiagnostics(module: ParsedModule): CodeDiagnostic[] {
   return [...module.freeNames.values()].flat().flatMap((use): CodeDiagnostic | [] => {
     const [parent, member] = [module.parentOf(use), module.memberOf(use)];
-    if (nondeterministic.includes(`${use.name}.${member}`)) {
-      const message = `Use task.${member}(): it returns the same values when the item is run again, so that results can be checked.`;
+    if (use.name === 'Date' && member === 'now') {
+      const message =
+        'Use task.now(): it returns the same values when the item is run again, so that results can be checked.';
       return { ...spanOf(parent!), severity: 'info', message };
     }
     const isFeatureTest = parent?.type === 'UnaryExpression' && parent.operator === 'typeof';

@@ -31,6 +31,13 @@ export function visitNumbers(bytes: Uint8Array, visitor: NumberVisitor): boolean
   }
 }
 
+const ignore = () => undefined;
+const skipper: NumberVisitor = { number: ignore, floats: ignore, other: ignore };
+
+/** Where the value that begins at `at` ends. @throws RangeError if there is none */
+export const endOfValue = (bytes: Uint8Array, at: number): number =>
+  walk(bytes, viewOf(bytes), skipper, at, 0);
+
 /**
  * Visits the value that begins at `at`, and returns where it ends.
  * @throws RangeError if there is none

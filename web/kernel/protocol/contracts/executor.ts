@@ -200,7 +200,7 @@ const ownProgram = {
       seeded: v.exactOptional(v.literal(true)),
       secretSeed: v.exactOptional(text(64)),
       items: v.exactOptional(natural),
-      repeatsRandom: v.exactOptional(v.literal(true)),
+      votes: v.exactOptional(v.literal(3)),
       portableMath: v.exactOptional(v.literal(true)),
       runsOnce: v.exactOptional(v.literal(true)),
       ...localSettingsEntries,

@@ -132,7 +132,7 @@ export const eventBodySchema = v.variant('kind', [
      */
     team: v.optional(teamMarkSchema),
     /**
-     * Like `resultHash`, of values whose numbers are rounded (lib/verification/rounded-values.ts).
+     * Like `resultHash`, of values without what may differ between donors (compared-values.ts).
      * Only in jobs with `redundancy`, as is the next one.
      */
     near: v.optional(hashSchema),

@@ -31,7 +31,7 @@ export function semanticsOf(jobId: string, manifest: SemanticFields): Semantics 
     timeZone,
     locale,
     ...(former.seeded && { secretSeed: jobId }),
-    ...(isRepeated && { repeatsRandom: true }),
+    ...(isRepeated && { votes: 3 }),
     ...(isRepeated && manifest.math === undefined && { portableMath: true }),
     ...(!open && { items: (rerun ?? input).items }),
   };
@@ -58,6 +58,6 @@ function formerSemanticsOf(jobId: string, manifest: SemanticFields): Semantics {
  */
 export function reduceSemanticsOf(jobId: string, manifest: SemanticFields): Semantics {
   // Nobody repeats this step, so it keeps the browser's own numbers.
-  const { repeatsRandom: _, portableMath: __, ...semantics } = semanticsOf(jobId, manifest);
+  const { votes: _, portableMath: __, ...semantics } = semanticsOf(jobId, manifest);
   return { ...semantics, seed: hashOf(`lull reduce ${semantics.seed}`), runsOnce: true };
 }

@@ -49,8 +49,11 @@ export interface Semantics extends Partial<LocalSettings> {
   readonly secretSeed?: string;
   /** From version 5: how many items the job has, unless it is open. */
   readonly items?: number;
-  /** With `votes: 3`: `Math.random` and `crypto` follow `seed`, even if not `seeded`. */
-  readonly repeatsRandom?: true;
+  /**
+   * The manifest's, if it is 3. `Math.random` and `crypto` then follow `seed` even if the job is not
+   * `seeded`, and the durations that Python code measures with `time.time()` are real.
+   */
+  readonly votes?: 3;
   /** With `votes: 3`, unless the job is for one engine: all compute the same bits (worker/math). */
   readonly portableMath?: true;
   /** A reduce step: the code is loaded and called only once. */

@@ -72,8 +72,5 @@ class FileSession:
             self._needs_scan = True
         return has_conflict
 
-    def recorder_settings(self) -> dict[str, Any] | None:
-        # With `redundancy`, printed output such as an object's address would make donors disagree.
-        if self.rules.is_checked and not self.rules.needs_layout:
-            return None
+    def recorder_settings(self) -> dict[str, Any]:
         return {**self.workspace.layout, "reports_reads": self.is_strict}

@@ -140,9 +140,7 @@ class Session:
         code += self.guard(
             "local worker" if self.options.is_local else self.options.front_end.counterpart
         )
-        if (settings := self.files.recorder_settings()) is not None:
-            code += worker_call("record_effects", **settings)
-        return code
+        return code + worker_call("record_effects", **self.files.recorder_settings())
 
     def spec(self, name: str, needs: JobNeeds, code: str, shared: dict[str, Any]) -> dict[str, Any]:
         """Returns the description of a job to submit: code, packages and files, but no input."""

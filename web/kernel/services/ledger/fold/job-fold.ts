@@ -109,7 +109,9 @@ export class JobFold {
     this.#acceptances = new Acceptances(table);
     this.votes = isVoted(manifest) ? new Votes(manifest, scope?.job) : undefined;
     this.#nondeterministic =
-      scope === undefined && votesByItem(manifest) ? new NondeterministicItems(nondeterministicRunOf(manifest)) : undefined;
+      scope === undefined && votesByItem(manifest)
+        ? new NondeterministicItems(nondeterministicRunOf(manifest))
+        : undefined;
     this.#chain = new AppendChain(manifest, scope?.batch);
     this.leases = new ShardLeases(hasCheckpoints(manifest));
     this.work = new WorkMeter(manifest.itemMs);
@@ -698,7 +700,11 @@ export class JobFold {
   #status(): JobStatus {
     return jobStatusOf(this, this.manifest, {
       isUnloadable: this.#okEvents === 0 && this.#loadFailureCount() >= itemAttemptsMax,
-      nondeterministicItems: this.#nondeterministic?.decisiveCount(this.failed, this.#live, this.votes!),
+      nondeterministicItems: this.#nondeterministic?.decisiveCount(
+        this.failed,
+        this.#live,
+        this.votes!,
+      ),
       longItem: () =>
         this.#interruptions.first((item) => this.undecided(item, item + 1, 1).length > 0),
       timedOutItem: () => this.#firstTimedOut(),

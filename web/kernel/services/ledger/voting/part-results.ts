@@ -3,6 +3,7 @@
 import type { EventId, IdentityId } from '../../../lib/ids.ts';
 import type { EventBody, LedgerEvent } from '../../../protocol/jobs/ledger-event.ts';
 import { type JobManifest } from '../../../protocol/jobs/job-manifest.ts';
+import { agreesByNear } from '../../../protocol/jobs/compared-values.ts';
 import type { Range } from '../../../protocol/schemas.ts';
 import type { StoredResultRef } from '../../../protocol/jobs/votes.ts';
 import type { ComputedEvent } from '../events/packed-events.ts';
@@ -87,7 +88,7 @@ export function resultKeyOf(
   manifest: JobManifest,
   { resultHash, near, failed }: Pick<ComputedEvent['body'], 'resultHash' | 'near' | 'failed'>,
 ): string {
-  return `${manifest.close === undefined ? resultHash : (near ?? resultHash)} ${failed.join(' ')}`;
+  return `${agreesByNear(manifest) ? (near ?? resultHash) : resultHash} ${failed.join(' ')}`;
 }
 
 export const verdictFor = (

@@ -17,6 +17,7 @@ import {
   type DonorRecord,
   type PartVotes,
 } from '../../../protocol/jobs/votes.ts';
+import { agreesByNear } from '../../../protocol/jobs/compared-values.ts';
 import type { Range } from '../../../protocol/schemas.ts';
 import {
   allResults,
@@ -173,7 +174,7 @@ export class Votes {
     const agreeing = winners.some(isOwn) ? winners : this.#rules.formerAgreement(part, row);
     const own = agreeing.find(isOwn);
     const others = own === undefined ? [] : agreeing.filter((result) => result !== own);
-    const near = this.manifest.close === undefined ? undefined : own?.event.body.near;
+    const near = agreesByNear(this.manifest) ? own?.event.body.near : undefined;
     // An open job may never end, so there it is enough that the author has passed a later check.
     const awaitsChecks = job.open
       ? this.#awaitsCheck(part)

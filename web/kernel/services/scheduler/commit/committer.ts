@@ -4,8 +4,7 @@ import { backoffMs } from '../../../lib/async/backoff.ts';
 import { concatBytes, hexOf } from '../../../lib/bytes/bytes.ts';
 import type { EventId, JobId, ObjectId, RecordId } from '../../../lib/ids.ts';
 import { slicePacked, type Packed } from '../../../lib/bytes/packed-list.ts';
-import { hashOfPacked } from '../../../lib/verification/result-hash.ts';
-import { closeDefault, roundValues } from '../../../lib/verification/rounded-values.ts';
+import { nearHashOf } from '../../../protocol/jobs/compared-values.ts';
 import { decodeResultBlob } from '../../../formats/result-blob-codec.ts';
 import { isOutOfSpace, success, type Outcome } from '../../../lib/outcome.ts';
 import {
@@ -115,8 +114,7 @@ export class Committer {
     for (const event of planComputedEvents(run.range, run.failed, spans)) {
       const { range } = event;
       const values = slicePacked(blob.values, range[0] - blob.first, range[1] - blob.first);
-      const close = manifest.close ?? closeDefault;
-      const near = isVoted(manifest) ? { near: hashOfPacked(roundValues(values, close)) } : {};
+      const near = isVoted(manifest) ? { near: nearHashOf(manifest, values) } : {};
       results.push({ ...event, resultHash: await this.#hash(values), ...near });
     }
     return results;

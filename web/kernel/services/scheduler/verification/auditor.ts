@@ -9,7 +9,7 @@ import { announcedIn } from '../../../lib/verification/result-hash.ts';
 import { intersect, union } from '../../../lib/collections/range-list.ts';
 import { decodeResultBlob } from '../../../formats/result-blob-codec.ts';
 import type { ResultBlob } from '../../../lib/jobs/result-blob.ts';
-import { roundValues } from '../../../lib/verification/rounded-values.ts';
+import { comparedValues } from '../../../protocol/jobs/compared-values.ts';
 import { slowTransferMsMax } from '../../../limits.ts';
 import { blocksClient } from '../../../clients/blocks.ts';
 import { ledgerClient } from '../../../clients/ledger.ts';
@@ -279,13 +279,8 @@ export class Auditor {
     { values, first }: ResultBlob,
     item: number,
   ): Promise<ValueHash> {
-    const { close } = manifest;
     const value = slicePacked(values, item - first, item - first + 1);
-    return hexOf(
-      await this.context.platform.digest.sha256(
-        (close === undefined ? value : roundValues(value, close)).bytes,
-      ),
-    );
+    return hexOf(await this.context.platform.digest.sha256(comparedValues(manifest, value).bytes));
   }
 
   /** The pending items of these authors, and those whose authors cannot be determined. */
