@@ -1,5 +1,6 @@
 // The context that every command receives (streams, environment, signal), the exit codes, and
 // helpers for connecting to a site.
+import { withOptOutFlag } from '../data/text/opt-out.ts';
 import type { NodeConnectOptions, NodeNet } from '../client/node/connect.ts';
 import type { Environment } from '../client/node/folders.ts';
 import { readOrCreateIdentity } from '../client/node/identity-file.ts';
@@ -34,7 +35,7 @@ export interface CommandContext {
 export const stderrReporter =
   ({ stderr }: Pick<CommandContext, 'stderr'>) =>
   (message: string): void =>
-    void stderr.write(`lull: ${sanitizeForTerminal(redact(message))}\n`);
+    void stderr.write(`lull: ${sanitizeForTerminal(withOptOutFlag(redact(message)))}\n`);
 
 /** Resolves with the exit code when a signal arrives. */
 export const untilInterrupted = (signal: AbortSignal): Promise<number> =>

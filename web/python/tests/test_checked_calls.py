@@ -54,5 +54,5 @@ def test_exceptions_and_the_dates_of_files_pass(open_gateway, script, tmp_path):
 
 def test_a_measured_duration_is_refused_and_not_falsified(open_gateway, script):
     main = script(ORDINARY)
-    with pool(redundancy=2) as map, pytest.raises(lull.ItemError, match=r"duration.*redundancy.+1"):
+    with pool(redundancy=2) as map, pytest.raises(lull.ItemError, match=r"duration.*redundancy=1"):
         map(main.timed, [0])

@@ -67,7 +67,7 @@ class UnsentValueItemError(ItemError, LullError):
 
 
 def describe_failure(error: dict[str, Any]) -> str:
-    name, message = error["name"], error["message"]
+    name, message = error["name"], in_python(error["message"])
     # A TimeoutError that the code raises has a traceback.
     if name == "TimeoutError" and not error["stack"]:
         message += ' Allow more with limits={"itemMs": ...}.'
