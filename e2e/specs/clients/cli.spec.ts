@@ -194,7 +194,7 @@ test('streamed lines are checked with a comparison module', { tag: '@soak-only' 
   for (let n = 0; n < 2; n++) await cluster.donor();
   const noisy = await module(
     'noisy.mjs',
-    'export default (n) => new Promise((done) => setTimeout(done, 600, n + Math.random() / 10));',
+    'const noise = Math.random() / 10; export default (n) => new Promise((done) => setTimeout(done, 600, n + noise));',
   );
   const same = await module(
     'same.ts',

@@ -55,7 +55,9 @@ test("the submitter's comparison module runs inside the sandbox", async ({ clust
   const submit = (module: string) =>
     page.evaluate(
       async (compare) => {
-        const job = globalThis.lull.map((n: number) => n + Math.random() / 10, [1, 2], {
+        // Only what a module draws while it loads differs between donors.
+        const code = 'const noise = Math.random() / 10; export default (n) => n + noise';
+        const job = globalThis.lull.map(code, [1, 2], {
           redundancy: 2,
           compare,
           args: 0.1,
