@@ -579,7 +579,7 @@ const recorded = {
     tracker: '1e5e8ea9e6fec6b1',
     resources: '174823a737cf4e67',
     scheduler: '57b306bf21f864da',
-    signed: '38ed15efc7e53cff',
+    signed: '6d05f3a84c406a37',
     clock: '6251b739367f06ef',
     kernel: '91f50fd2180b758c',
     storage: 'a17165faf99b883d',
