@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { deferMsMax } from './group-commit.ts';
+import { deferMsMax, slowWriteMs } from './group-commit.ts';
 import { failure, unwrap } from './lib/outcome.ts';
 import { memoryStorage } from './memory-storage.ts';
 import type { Storage, WriteOp } from './platform.ts';
@@ -102,4 +102,39 @@ test('all writes of a refused transaction get its fault', async () => {
   faults.refusals = 1;
   const writes = [storage.write(drop('a'), deferrable), storage.write(put('b', 2))];
   expect(await Promise.all(writes)).toMatchObject([{ ok: false }, { ok: false }]);
+});
+
+/** A storage whose disk has been writing for a while, until `resume` is called. */
+async function openBusy() {
+  const { clock, disk, ...rest } = open();
+  let resume!: () => void;
+  const busy = new Promise<void>((resolve) => (resume = resolve));
+  const write: Storage['write'] = (ops) => busy.then(() => disk.write(ops));
+  const storage = new WriteBehindStorage({ ...disk, write }, clock);
+  const first = storage.write(put('first', 0));
+  await clock.advance(slowWriteMs);
+  return { ...rest, disk, storage, first, resume };
+}
+
+test('writes that wait for a slow disk share a transaction, and reads of them wait', async () => {
+  const { transactions, storage, resume } = await openBusy();
+  const writes = [put('a', 1), put('b', 2), put('a', 3)].map((ops) => storage.write(ops));
+  const reading = read(storage, 'a');
+  resume();
+  await Promise.all(writes);
+  expect([await reading, transactions]).toEqual([3, [['first'], ['a', 'b']]]);
+});
+
+test('if their transaction is refused, each is tried alone', async () => {
+  const { faults, storage, first, resume } = await openBusy();
+  const writes = [storage.write(put('large', 1)), storage.write(drop('first'))];
+  resume();
+  // The first write reaches the disk.
+  await Promise.resolve();
+  faults.refusals = 2;
+  expect(await Promise.all([first, ...writes])).toMatchObject([
+    { ok: true },
+    { ok: false },
+    { ok: true },
+  ]);
 });

@@ -45,7 +45,11 @@ export class WriteBehindStorage implements Storage {
 
   get(table: Table, key: string): Promise<Outcome<unknown>> {
     const buffered = this.#buffer.get(keyOf({ table, key }));
-    return buffered ? Promise.resolve(success(buffered.op.value)) : this.disk.get(table, key);
+    if (buffered) return Promise.resolve(success(buffered.op.value));
+    const read = () => this.disk.get(table, key);
+    return this.#commits.holdsBack(keyOf({ table, key }))
+      ? this.#commits.flush().then(read)
+      : read();
   }
 
   async entries(table: Table, prefix: string): ReturnType<Storage['entries']> {
@@ -81,7 +85,8 @@ export class WriteBehindStorage implements Storage {
   }
 
   close(): void {
-    void this.flush();
+    void this.#flushBuffer();
+    this.#commits.close();
     this.disk.close();
   }
 

@@ -1,9 +1,16 @@
 // The claimant's side of the queue: requests the next part from its holders, renews the leases, and
 // announces what it owns (rules 3 and 4).
+import { evictOldest } from '../../../lib/collections/evict-oldest.ts';
 import type { JobId, PeerId, RecordId, StoreId } from '../../../lib/ids.ts';
 import type { Outcome } from '../../../lib/outcome.ts';
 import { rendezvousRank } from '../../../lib/distributed/rendezvous-hashing.ts';
-import { claimRetryMsMax, leaseMs, leaseOwnerShare, leaseRenewEveryMs } from '../../../limits.ts';
+import {
+  claimRetryMsMax,
+  groupPeersMax,
+  leaseMs,
+  leaseOwnerShare,
+  leaseRenewEveryMs,
+} from '../../../limits.ts';
 import { queueClient } from '../../../clients/queue.ts';
 import type { queueContract, Claim } from '../../../protocol/contracts/queue.ts';
 import { Timer } from '../../../runtime/timer.ts';
@@ -34,6 +41,9 @@ import {
 
 /** How long to wait for the first holder before asking the others. */
 const probeTimeoutMs = 300;
+/** How long to wait for a lease: briefly, unless that holder's disk has just needed longer. */
+const lockTimeoutMs = 1_500;
+const slowLockTimeoutMs = leaseMs / 2;
 /** How many records one call tries before it reports that none is available. */
 const attemptsPerCallMax = 6;
 const waitingCountMax = 1_000;
@@ -79,6 +89,8 @@ export class Claimant {
   readonly #hinted = new Map<RecordId, { owner: PeerId; until: number }>();
   /** Records whose holders have all replied, and whose slices do not decode. */
   readonly #unreadable = new Set<RecordId>();
+  /** The stores whose latest reply was slow, or did not come in time. */
+  readonly #slowStores = new Set<StoreId>();
   readonly #backoff = new ClaimBackoff();
   /** Since when a record has been free without a break. */
   readonly #freeSince = new Map<RecordId, number>();
@@ -343,9 +355,13 @@ export class Claimant {
     const peer = this.group.peerOf(store);
     // A claim would stay undecided until its request to a suspected holder had timed out.
     if (peer === undefined || !this.group.isAlive(peer)) return undefined;
-    return queueClient
-      .acquireLock(this.context, { record }, { peer, timeoutMs: 1_500 })
-      .then((reply) => (reply.ok ? { ok: true, value: reply.value.body } : reply));
+    const askedAt = this.context.scope.now();
+    const timeoutMs = this.#slowStores.has(store) ? slowLockTimeoutMs : lockTimeoutMs;
+    return queueClient.acquireLock(this.context, { record }, { peer, timeoutMs }).then((reply) => {
+      if (this.context.scope.now() - askedAt < lockTimeoutMs / 2) this.#slowStores.delete(store);
+      else evictOldest(this.#slowStores.add(store), groupPeersMax);
+      return reply.ok ? { ok: true, value: reply.value.body } : reply;
+    });
   }
 
   /** Whether other claimants are likely to request or own the record. */
