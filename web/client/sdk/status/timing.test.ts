@@ -63,10 +63,10 @@ test('large input is named', async () => {
   expect(advice).toMatch(/^Transfers took/);
 });
 
-test('a stall is no transfer if there is next to no data', async () => {
+test('a stall is no transfer, also with a large result', async () => {
   const net = await TestNetwork.open('stall', { groups: 1, size: 2, viewers: 2 });
   await net.kill(net.tabs.slice(1));
-  const sandbox = scriptedSandbox(net.clock, takes(1_000));
+  const sandbox = scriptedSandbox(net.clock, () => ({ ms: 1_000, value: new Uint8Array(65_536) }));
   const open: typeof sandbox.open = (job, host) =>
     sandbox.open(job, {
       ...host,

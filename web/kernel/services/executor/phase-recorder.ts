@@ -12,9 +12,9 @@ import type { Run, RunResult } from './run.ts';
 const jobsMax = 16;
 /** A run always spends a little on passing items and results between page and sandbox. */
 const overheadShareMin = 0.1;
-/** Even on a slow machine with a poor link, passing them takes no longer than this. */
-const transferMsPerItemMax = 10;
-const transferBytesPerMsMin = 10;
+/** Even on a slow machine, passing them takes no longer than this. */
+const transferMsPerItemMax = 0.1;
+const transferBytesPerMsMin = 20_000;
 
 export type TimedBlob = CollectedBlob & { readonly phases: Phase[] };
 
@@ -180,7 +180,7 @@ export class PhaseRecorder {
     if (ms < overheadShareMin * result.workerMs || run.hasCrashed) return phases;
     if (this.capacity().rests) return [...phases, { kind: 'paused', start: readyAt, ms }];
     // An overloaded machine stalls runs too. What the data cannot explain has no known cause.
-    const transferMs = Math.min(ms, transferMsMaxOf(result.blobs));
+    const transferMs = Math.min(ms, Math.round(run.inputWaitMs) + transferMsMaxOf(result.blobs));
     return [...phases, { kind: 'transfer', start: readyAt, ms: transferMs }];
   }
 

@@ -92,6 +92,8 @@ type SpanEnd =
   | { readonly type: 'dead'; readonly cause: CrashCause | 'no-data'; readonly message: string };
 
 export class Run {
+  /** How long its core has waited for input. */
+  inputWaitMs = 0;
   readonly #collector = new ResultCollector(
     () => this.deps.clock.wall(),
     () => this.#states.receipts,
@@ -392,7 +394,9 @@ export class Run {
     await this.#slot.enter();
     const loadable = loadableOf(this.request.job, manifest, code, this.deps, reuseKey);
     while (this.#next < this.#end) {
+      const askedAt = this.deps.clock.now();
       const span = await this.#slot.unlessStopped(spans.next());
+      this.inputWaitMs += this.deps.clock.now() - askedAt;
       if (span === undefined || span.first >= this.#end) break;
       await this.#runSpan(span, loadable, manifest);
     }

@@ -38,6 +38,8 @@ import { patienceMs, retryMsMax, tickMs } from '../timing.ts';
  */
 const storeBytesPerMs = 10;
 const quickUploadMs = 250;
+/** Storing a result waits for disks about this many times as long as storing an event does. */
+const eventsPerStore = 3;
 
 export interface FinishedRun {
   readonly range: Range;
@@ -62,9 +64,9 @@ export interface PlannedResult extends PlannedEvent {
 }
 
 /** The run's phases and its upload, for an event dated `at`. A quick upload holds up no core. */
-function phasesOf(run: FinishedRun, at: number, storingSince: number, storedAt: number): Phase[] {
+function phasesOf(run: FinishedRun, at: number, storingSince: number, uploadMs: number): Phase[] {
   const { phases = [], endedAt = at, tookMs } = run;
-  const ms = Math.round(storedAt - storingSince);
+  const ms = Math.round(uploadMs);
   const upload = { kind: 'transfer' as const, start: Math.round(storingSince - at), ms };
   return longestPhases([
     ...phases.map((phase) => ({ ...phase, start: phase.start + Math.round(endedAt - at) })),
@@ -75,6 +77,8 @@ function phasesOf(run: FinishedRun, at: number, storingSince: number, storedAt: 
 export class Committer {
   /** The mark of the team that this tab donates for. */
   team: string | null = null;
+  /** How long the latest event took. It is tiny, so that time went to disks and busy machines. */
+  #eventMs = 0;
 
   constructor(
     private readonly context: ServiceContext<typeof schedulerContract>,
@@ -130,11 +134,12 @@ export class Committer {
   ): Promise<boolean> {
     const { clock } = this.context.platform;
     const storingSince = clock.wall();
-    const result = await this.#whenThereIsRoom(job, run.bytes.length, () =>
+    const stored = await this.#whenThereIsRoom(job, run.bytes.length, () =>
       this.#store(job, manifest, run),
     );
-    if (result === undefined) return false;
-    const storedAt = clock.wall();
+    if (stored === undefined) return false;
+    const { id: result, wasSent } = stored;
+    const uploadMs = wasSent ? clock.wall() - storingSince - eventsPerStore * this.#eventMs : 0;
     const items = run.range[1] - run.range[0];
     for (const { range, failed, round, resultHash, near, opens, resumed, lane } of results) {
       const tookMs = (run.tookMs * (range[1] - range[0])) / items;
@@ -143,7 +148,7 @@ export class Committer {
         run.endedAt &&
         Math.round(Math.max(0, run.endedAt - (run.tookMs * (run.range[1] - range[1])) / items));
       const phases =
-        at && range[0] === run.range[0] ? phasesOf(run, at, storingSince, storedAt) : [];
+        at && range[0] === run.range[0] ? phasesOf(run, at, storingSince, uploadMs) : [];
       const body: EventBody = {
         kind: 'computed',
         ...(run.batch !== null && { batch: run.batch }),
@@ -180,6 +185,7 @@ export class Committer {
     at?: number,
   ): Promise<EventId | 'full' | undefined> {
     let isFull = false;
+    const beganAt = this.context.scope.now();
     const done = await this.#withRetries(async () => {
       const reply = await ledgerClient.createEvent(
         this.context,
@@ -189,6 +195,7 @@ export class Committer {
       isFull = !reply.ok && reply.fault.code === 'storage';
       return reply;
     });
+    this.#eventMs = this.context.scope.now() - beganAt;
     return isFull ? 'full' : done?.body.event;
   }
 
@@ -220,7 +227,7 @@ export class Committer {
     job: JobId,
     manifest: JobManifest,
     run: FinishedRun,
-  ): Promise<ObjectId | 'full' | undefined> {
+  ): Promise<{ id: ObjectId; wasSent: boolean } | 'full' | undefined> {
     const step = segmentBytes * Math.ceil(run.bytes.length / buffersPerMessageMax / segmentBytes);
     const buffers: Uint8Array[] = [];
     for (let at = 0; at < run.bytes.length; at += step)
@@ -247,7 +254,7 @@ export class Committer {
     if (stored === undefined) return undefined;
     if (!stored.ok) return 'full';
     const { id, copies } = stored.value.body;
-    if (copies > 1) return id;
+    if (copies > 1) return { id, wasSent: true };
     // Nobody could read the only copy, so the items are better left to other donors.
     const isForOthers = manifest.submitter !== this.context.self.identity;
     if (copies === 0 && isForOthers && !this.context.traffic.approve('upload').ok) return undefined;
@@ -263,7 +270,8 @@ export class Committer {
       { timeoutMs: slowTransferMsMax },
     );
     if (!status.ok) return undefined;
-    return status.value.body.isPending === true ? 'full' : id;
+    const { isPending, level } = status.value.body;
+    return isPending === true ? 'full' : { id, wasSent: copies > 0 || level !== 'local' };
   }
 
   /** Most faults are transient, so this retries a few times with backoff. */
