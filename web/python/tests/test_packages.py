@@ -127,7 +127,7 @@ def test_a_module_whose_source_runs_on_donors_asks_for_its_imports(network, scri
     (tmp_path / "locked.py").write_text(source)
     main = script("import locked\ndef fn(x): return locked.lock.locked()")
     with pytest.warns(lull.LullWarning, match="run the source of locked"):
-        lull.submit(main.fn, [1])
+        lull.submit(main.fn, [1], shared=["locked.py"])
     assert "():\n    try:\n        import numpy\n" in network.jobs[0]["code"]
 
 
