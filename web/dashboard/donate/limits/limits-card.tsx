@@ -139,6 +139,11 @@ export function LimitsCard({ resources }: { resources: ResourceState }) {
             (step) => `${size(step)}, ${size(today.downloadMiB)} fetched today`,
             (downloadMiBPerDay) => change({ downloadMiBPerDay }),
           )}
+          <p className="mute sm">
+            Each network has its own limits. At a daily limit, this tab stops working and moving
+            data for others, and exchanges only small messages. Your own jobs and downloads count
+            too, but are never blocked.
+          </p>
           <div className="ticks">
             <Checkbox
               label="Also on battery"
