@@ -10,6 +10,7 @@ import {
   type CodePolicy,
 } from '../../web/kernel/protocol/operator/code-policy.ts';
 import {
+  deniedByLink,
   deniedKinds,
   reportReasons,
   reportsByJob,
@@ -187,7 +188,8 @@ function parseDenyEntry([what, id, ...reason]: readonly string[]): DenyEntry {
   const words = reason.join(' ').trim();
   if (words === '') throw new Error('A reason is required. It is shown to everyone affected.');
   if (words.length > 200) throw new Error('The reason must be at most 200 characters.');
-  return { what: what as DeniedKind, id: parseId(id), reason: words };
+  const target = deniedByLink(id ?? '') ?? { what: what as DeniedKind, id: parseId(id) };
+  return { ...target, reason: words };
 }
 
 /** The id in a text, which may also be the address of a job's page. */

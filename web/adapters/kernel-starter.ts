@@ -160,7 +160,7 @@ export function kernelStarter(options: StarterOptions): KernelStarter {
       contribution,
       digest: webDigest,
       report,
-      ...(operator && { operator }),
+      operator,
       storage,
       profileRole,
       transport: transportOn(directory),

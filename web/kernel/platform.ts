@@ -446,8 +446,10 @@ export interface Machine {
 
 /** A tab's client for the site's operator. The caller verifies what it returns. */
 export interface OperatorClient {
-  /** Signs the deny list and the access list. */
-  readonly key: IdentityId;
+  /** Signs the deny list and the access list. Null while the site has no operator. */
+  readonly key: IdentityId | null;
+  /** Asks the site for `key` again. It stays as it is unless the site names one. */
+  refreshKey(): Promise<void>;
   /** The site's current list; null if it has none. Faults: 'unreachable', 'malformed'. */
   fetchList(kind: ListKind): Promise<Outcome<SignedDenyList | null>>;
   /**
@@ -478,7 +480,7 @@ export interface Platform {
   readonly directory: Directory;
   readonly sandbox: Sandbox;
   readonly machine: Machine;
-  /** Absent when the site has no operator: then nothing is denied, and there are no reports. */
+  /** Absent where there is no site: then nothing is denied, and there are no reports. */
   readonly operator?: OperatorClient;
   /**
    * 'leader' is the leader tab of this profile's store. 'second' is any other tab of the profile,

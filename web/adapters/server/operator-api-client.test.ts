@@ -9,11 +9,15 @@ const signed = { bytes: Uint8Array.of(1, 2, 3), signature: new Uint8Array(64).fi
 
 /** A fake server with this response. */
 const deskOf = (status: number, body: string | null = null) =>
-  createOperatorApi(key, () => Promise.resolve(new Response(body, { status })))!;
-const noServer = createOperatorApi(key, () => Promise.reject(new TypeError('no network')))!;
+  createOperatorApi(key, () => Promise.resolve(new Response(body, { status })));
+const noServer = createOperatorApi(key, () => Promise.reject(new TypeError('no network')));
 
-test('a site without an operator has no operator API', () => {
-  expect(createOperatorApi(null)).toBeUndefined();
+test('the client learns of a new operator, and an old copy of the configuration does not undo that', async () => {
+  const configs = [{ operator: key }, { operator: null }];
+  const client = createOperatorApi(null, () => Promise.resolve(Response.json(configs.shift())));
+  await client.refreshKey();
+  await client.refreshKey();
+  expect(client.key).toBe(key);
 });
 
 test('fetching a list returns the list, null or a fault', async () => {

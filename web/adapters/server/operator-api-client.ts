@@ -1,22 +1,36 @@
 // A tab's client for the server's operator API: fetches the signed lists and sends abuse reports.
+import * as v from 'valibot';
 import type { IdentityId } from '../../kernel/lib/ids.ts';
 import { failure, success } from '../../kernel/lib/outcome.ts';
 import type { OperatorClient } from '../../kernel/platform.ts';
 import { parseSignedText, signedText } from '../../kernel/protocol/operator/deny-list.ts';
+import { identityIdSchema } from '../../kernel/protocol/schemas.ts';
 import type { SiteAccess } from './site-access.ts';
 
 const responseMsMax = 15_000;
 
 const serverUnreachable = () => failure('unreachable', 'The server cannot be reached.');
 
-/** Undefined if the site has no operator. `sendRequest` is the page's own fetch, or a test's. */
+const configSchema = v.object({ operator: identityIdSchema });
+
+/** `sendRequest` is the page's own fetch, or a test's. */
 export function createOperatorApi(
   key: IdentityId | null,
   sendRequest: SiteAccess['fetch'] = (path, init) => fetch(path, init),
-): OperatorClient | undefined {
-  if (key === null) return undefined;
+): OperatorClient {
   return {
-    key,
+    get key() {
+      return key;
+    },
+    refreshKey: async () => {
+      const config = await sendRequest('/config.json', {
+        signal: AbortSignal.timeout(responseMsMax),
+      })
+        .then((response): Promise<unknown> => response.json())
+        .catch(() => undefined);
+      const parsed = v.safeParse(configSchema, config);
+      if (parsed.success) key = parsed.output.operator;
+    },
     fetchList: async ({ file, name }) => {
       try {
         const response = await sendRequest(`/${file}`, {

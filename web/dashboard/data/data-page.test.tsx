@@ -1,7 +1,8 @@
 import { fireEvent } from '@testing-library/dom';
 import { expect, test, vi } from 'vitest';
 import { durableStorage } from '../../adapters/storage/persistence-request.ts';
-import { TestNetwork } from '../../client/sdk/testing/test-network.ts';
+import { TestNetwork, type Tab } from '../../client/sdk/testing/test-network.ts';
+import { FakeOperatorClient, signedList } from '../../kernel/testing/fake-operator.ts';
 import { copiedBy, showsRows } from '../testing/page-content.ts';
 import { openPage } from '../testing/test-page.ts';
 
@@ -34,6 +35,24 @@ test('the selected files are deleted, except one that a job uses', async () => {
   await page.part('dialog').click('Delete');
   await page.shows('The file "used.txt" is used by the job "Reader"');
   await page.stopsShowing('spare.txt');
+});
+
+test('a denied file downloads nowhere while its uploader is online, who is told why', async () => {
+  const operator = new FakeOperatorClient();
+  const net = await TestNetwork.open('denied', { groups: 1, size: 2, start: () => ({ operator }) });
+  const [uploader, donor] = net.tabs as [Tab, Tab];
+  const file = await net.settle(uploader.lull.put('Stolen text', { name: 'a.txt' }));
+  operator.list = await signedList(1, [{ what: 'content', id: file.object, reason: 'Stolen.' }]);
+  await net.clock.advance(500_000);
+  const denial = 'The operator of this site has denied this content: Stolen.';
+  await expect(net.settle(donor.lull.get(file))).rejects.toThrow(denial);
+  const ignorant = await net.join('without the list', false);
+  await net.clock.advance(10_000);
+  await expect(net.settle(ignorant.lull.get(file))).rejects.toThrow('No online peer has');
+  const page = openPage(net, uploader, '/data');
+  await page.part('table', 'My objects').shows(denial);
+  await page.click('a.txt', 'link');
+  await page.find('heading', 'This file is denied');
 });
 
 test('a missing object is reported', async () => {

@@ -1,6 +1,7 @@
 import { useCallback } from 'react';
 import { isHex64 } from '../../kernel/lib/ids.ts';
 import { EmptyState, PeerName, Skeleton } from '../components/widgets.tsx';
+import { fileDenialMessage } from '../moderation/deny-list-messages.ts';
 import { usePageLink } from '../share/use-page-link.ts';
 import { useDeps, useSnapshot } from '../shell/deps.ts';
 import { Heading, Link } from '../shell/router.tsx';
@@ -27,6 +28,8 @@ export function ObjectPage({ id }: { id: string }) {
   }, [objects, lull, id]);
   const { value, error } = usePolled(load, 2_000);
   const isId = isHex64(id);
+  const denial = useSnapshot(({ denied }) => fileDenialMessage(denied, id));
+  if (denial !== undefined) return <DeniedObject reason={denial} />;
   if (value !== null) return <ObjectDetails object={value} />;
   return (
     <>
@@ -61,6 +64,22 @@ export function ObjectPage({ id }: { id: string }) {
     </>
   );
 }
+
+const DeniedObject = ({ reason }: { reason: string }) => (
+  <>
+    <div className="page-head">
+      <Heading title="Data">This file is denied</Heading>
+      <Link to="/data" className="btn ghost">
+        All data
+      </Link>
+    </div>
+    <section className="card stack" aria-label="Object">
+      <EmptyState title={reason}>
+        <p className="mute sm">Nobody can download it from the network.</p>
+      </EmptyState>
+    </section>
+  </>
+);
 
 function ObjectDetails({ object }: { object: ObjectLookup }) {
   const own = useSnapshot((snapshot) => snapshot.self?.identity);

@@ -1,4 +1,7 @@
 import { useId } from 'react';
+import { ErrorMessage } from '../components/form-fields.tsx';
+import { fileDenialMessage } from '../moderation/deny-list-messages.ts';
+import { useSnapshot } from '../shell/deps.ts';
 import { Link } from '../shell/router.tsx';
 import { bytes } from '../../data/text/format.ts';
 import { CopyLinkButton } from './copy-link-button.tsx';
@@ -63,6 +66,7 @@ function Row({
 }) {
   const id = useId();
   const download = useDownload(object.id);
+  const denial = useSnapshot(({ denied }) => fileDenialMessage(denied, object.id));
   const name = objectDisplayName(object.name, object.id);
   const target = { id: object.id, name, type: object.type, size: object.size };
   return (
@@ -102,6 +106,13 @@ function Row({
           )}
         </td>
       </tr>
+      {denial === undefined ? null : (
+        <tr className="outcome">
+          <td colSpan={5}>
+            <ErrorMessage>{denial}</ErrorMessage>
+          </td>
+        </tr>
+      )}
       {hasDownloadOutcome(download) ? (
         <tr className="outcome">
           <td colSpan={5}>

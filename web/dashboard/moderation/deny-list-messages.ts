@@ -39,3 +39,7 @@ export const jobDenialMessage = (denied: DeniedState | null, id: string): string
   denied === null || !isHex64(id)
     ? undefined
     : new Denied(denied.entries).jobDenial({ id, codeHash: '', submitter: '' });
+
+/** Why the file no longer downloads; undefined if the operator has not denied it. */
+export const fileDenialMessage = (denied: DeniedState | null, id: string): string | undefined =>
+  new Denied(denied?.entries.filter((entry) => entry.id === id) ?? []).contentDenial(id);

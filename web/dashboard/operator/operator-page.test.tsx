@@ -67,6 +67,16 @@ test('the console’s changes to the deny list, access and code policy reach the
   await kernelHas({ entries: [{ what: 'code', id: hash, reason: 'Mining' }, spam] });
   await page.click('Allow again');
   await kernelHas({ entries: [spam] });
+  const denyLink = async (path: string) => {
+    const fields = { Type: 'job', 'ID or link': `https://example.org${path}`, Reason: 'Stolen' };
+    await page.part('region', 'Denied').fillAll(fields);
+    await page.click('Deny');
+  };
+  await denyLink(`/#invite=${hash}`);
+  await page.shows('This link leads to no job, app or file.');
+  await denyLink(`/data/${hash}`);
+  const stolen = { what: 'content', id: hash, reason: 'Stolen' };
+  await kernelHas({ entries: [spam, stolen] });
 
   await page.click('Code');
   await page.fillAll({
@@ -110,7 +120,7 @@ test('the console’s changes to the deny list, access and code policy reach the
   await page.click('Deny A list');
   await dialog.fillAll({ Reason: 'Rude' });
   await dialog.click('Add to deny list');
-  await kernelHas({ entries: [spam, { what: 'job', id: app.id, reason: 'Rude' }] });
+  await kernelHas({ entries: [spam, stolen, { what: 'job', id: app.id, reason: 'Rude' }] });
 
   await page.click('Lock');
   await page.shows('The operator’s console is locked');

@@ -2,6 +2,7 @@
 import { useCallback, useId, useState } from 'react';
 import { nameOf } from '../../kernel/lib/identity/generated-names.ts';
 import {
+  deniedByLink,
   deniedKinds,
   reportReasons,
   reportsByJob,
@@ -145,8 +146,10 @@ function Denials({ session, entries }: Props) {
         action="Deny"
         add={(entered) =>
           addDenyEntry(session, {
-            what: entered('what') as DeniedKind,
-            id: pastedId(entered('id'), 'An id'),
+            ...(deniedByLink(entered('id')) ?? {
+              what: entered('what') as DeniedKind,
+              id: pastedId(entered('id'), 'An id'),
+            }),
             reason: entered('reason'),
           })
         }
@@ -161,7 +164,7 @@ function Denials({ session, entries }: Props) {
             ))}
           </select>
         </div>
-        <Field label="ID or link" name="id" required />
+        <Field label="ID or link" name="id" required placeholder="a link sets its own type" />
         <Field
           label="Reason"
           name="reason"

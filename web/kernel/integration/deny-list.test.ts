@@ -145,6 +145,19 @@ test('a denied identity loses its links and its stored data, and cannot connect'
   );
 });
 
+test('a tab that was open before the site got an operator obeys the list', async () => {
+  const group = new TestGroup({ seed: 'late operator', script: () => ({ ms: 1, value: 1 }) });
+  const operator = new FakeOperatorClient();
+  operator.key = null;
+  const denied = deniedAt(await group.start('early', { operator }));
+  await group.clock.advance(minute);
+  expect(denied()?.operator).toBeNull();
+  const entries: DenyEntry[] = [{ what: 'job', id: 'a'.repeat(64), reason }];
+  operator.list = await signedList(1, entries);
+  await group.clock.advance(1.25 * denyListFetchEveryMs);
+  expect(denied()).toMatchObject({ operator: operator.key, entries });
+});
+
 test('a list spreads between tabs without the server, also to tabs that join later', async () => {
   const group = new TestGroup({ seed: 'gossip', script: () => ({ ms: 1, value: 1 }) });
   const cut = new FakeOperatorClient();
@@ -230,6 +243,7 @@ test('a member with a forged list is queried only once', async () => {
   const forged = success(await signedList(9, [], another));
   const never = () => Promise.reject(new Error('nobody reports here'));
   const liarDesk = {
+    refreshKey: () => Promise.resolve(),
     key: another.identity,
     fetchList: () => Promise.resolve(forged),
     sendReport: never,

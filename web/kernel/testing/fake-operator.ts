@@ -1,5 +1,6 @@
 // A fake site operator: signed lists, and the client through which tabs fetch them.
 import { encodeWire } from '../lib/encoding/wire-codec.ts';
+import type { IdentityId } from '../lib/ids.ts';
 import { failure, success } from '../lib/outcome.ts';
 import type { OperatorClient } from '../platform.ts';
 import {
@@ -45,7 +46,7 @@ export async function signedPolicy(list: Partial<CodePolicy>): Promise<SignedDen
 }
 
 export class FakeOperatorClient implements OperatorClient {
-  readonly key = operatorKey;
+  key: IdentityId | null = operatorKey;
   /** The lists that the server serves. */
   list: SignedDenyList | null = null;
   access: SignedDenyList | null = null;
@@ -54,6 +55,11 @@ export class FakeOperatorClient implements OperatorClient {
   away = false;
   readonly reports: Report[] = [];
   fetches = 0;
+
+  refreshKey() {
+    if (!this.away) this.key = operatorKey;
+    return Promise.resolve();
+  }
 
   fetchList({ resource }: ListKind) {
     if (resource === 'list') this.fetches++;

@@ -33,6 +33,21 @@ export const denyEntrySchema = v.strictObject({
 });
 export type DenyEntry = v.InferOutput<typeof denyEntrySchema>;
 
+/**
+ * What an operator has pasted. A link decides its own kind, because an entry of another kind would
+ * deny nothing. Undefined for a text that is no link.
+ * @throws Error for a link to anything else, whose digits may be the key of a private network
+ */
+export function deniedByLink(text: string): Pick<DenyEntry, 'what' | 'id'> | undefined {
+  if (!/[/#]/.test(text)) return undefined;
+  const [, page, id] =
+    /(?:^|\/)(jobs|apps|data)\/([0-9a-f]{64})(?![0-9a-f])/.exec(
+      text.toLowerCase().replaceAll(/\s/g, ''),
+    ) ?? [];
+  if (id === undefined) throw new Error('This link leads to no job, app or file.');
+  return { what: page === 'data' ? 'content' : 'job', id };
+}
+
 export const denyListSchema = v.strictObject({
   v: v.literal(1),
   /** Of two lists, the one with the higher version counts. */

@@ -6,10 +6,12 @@
 // stored or forwarded there.
 import { Disseminator } from '../../gossip/disseminator.ts';
 import { Gossip } from '../../gossip/gossip.ts';
-import type { PeerId } from '../../lib/ids.ts';
+import type { IdentityId, PeerId } from '../../lib/ids.ts';
 import { FaultError, unwrap } from '../../lib/outcome.ts';
 import { encodeWire } from '../../lib/encoding/wire-codec.ts';
 import { denyListFetchEveryMs } from '../../limits.ts';
+import type { Platform } from '../../platform.ts';
+import { membershipContract } from '../../protocol/contracts/membership.ts';
 import { abuseContract, listsTopic, type DeniedState } from '../../protocol/contracts/abuse.ts';
 import { resourcesClient } from '../../clients/resources.ts';
 import { neverMax } from '../../protocol/contracts/resources.ts';
@@ -34,6 +36,14 @@ const firstFetchMsMax = 3_000;
 
 type AbuseApi = typeof abuseContract;
 
+const createListStores = (platform: Platform, key: IdentityId) => ({
+  key,
+  deny: new SignedListStore(platform, key, denyListKind),
+  access: new SignedListStore(platform, key, accessListKind),
+  policy: new SignedListStore(platform, key, codePolicyKind),
+});
+type ListStores = ReturnType<typeof createListStores>;
+
 export const abuseService: ServiceFactory<AbuseApi> = (context): Service<AbuseApi> => {
   const { operator, clock, random } = context.platform;
   const { scope } = context;
@@ -42,12 +52,9 @@ export const abuseService: ServiceFactory<AbuseApi> = (context): Service<AbuseAp
     operator === undefined
       ? undefined
       : new ReportOutbox(scope, context.platform, operator, () => publish());
-  const storeFor = <List extends Versioned>(kind: ListKind<List>) =>
-    operator && new SignedListStore(context.platform, operator.key, kind);
-  const denyList = storeFor(denyListKind);
-  const accessList = storeFor(accessListKind);
-  const codePolicy = storeFor(codePolicyKind);
-  const lists = [denyList, accessList, codePolicy].filter((list) => list !== undefined);
+  /** Undefined while the site has no operator. */
+  let stores: ListStores | undefined;
+  let lists: readonly SignedListStore<Versioned>[] = [];
   const listFor = (key: string) => lists.find(({ kind }) => kind.resource === key);
 
   const entries = () =>
@@ -69,20 +76,20 @@ export const abuseService: ServiceFactory<AbuseApi> = (context): Service<AbuseAp
   }
 
   const state = (): DeniedState => ({
-    operator: operator?.key ?? null,
-    version: denyList?.version ?? 0,
-    signedAt: denyList?.list?.signedAt ?? 0,
-    entries: denyList?.list?.entries ?? [],
-    access: accessList?.list ?? null,
-    policy: codePolicy?.list ?? null,
-    refused: [...(denyList?.refused ?? [])],
+    operator: stores?.key ?? null,
+    version: stores?.deny.version ?? 0,
+    signedAt: stores?.deny.list?.signedAt ?? 0,
+    entries: stores?.deny.list?.entries ?? [],
+    access: stores?.access.list ?? null,
+    policy: stores?.policy.list ?? null,
+    refused: [...(stores?.deny.refused ?? [])],
     reportsWaiting: outbox?.waiting ?? 0,
   });
   let published = '';
   function publish(): void {
     if (scope.isClosed) return;
     const now = state();
-    const stamp = `${lists.map(({ version }) => version).join()} ${now.refused.at(-1)?.at ?? 0} ${now.refused.length} ${now.reportsWaiting}`;
+    const stamp = `${now.operator} ${lists.map(({ version }) => version).join()} ${now.refused.at(-1)?.at ?? 0} ${now.refused.length} ${now.reportsWaiting}`;
     if (stamp === published) return;
     published = stamp;
     context.publish('denied', now);
@@ -95,6 +102,28 @@ export const abuseService: ServiceFactory<AbuseApi> = (context): Service<AbuseAp
   }
   const fetchLists = () => Promise.all(lists.map(({ kind }) => fetchList(kind)));
 
+  /** Follows the lists of the key that the site has named last. */
+  async function adoptKey(): Promise<void> {
+    const key = operator?.key ?? undefined;
+    if (key === undefined || key === stores?.key) return;
+    const isFirst = stores === undefined;
+    stores = createListStores(context.platform, key);
+    lists = [stores.deny, stores.access, stores.policy];
+    for (const list of lists) await list.load();
+    publish();
+    if (!isFirst) return;
+    await outbox?.start();
+    disseminator.start();
+  }
+
+  /** The site may have got an operator since this tab was opened. */
+  async function refresh(): Promise<void> {
+    await operator?.refreshKey();
+    if (scope.isClosed) return;
+    await adoptKey();
+    await fetchLists();
+  }
+
   return {
     contract: abuseContract,
     handlers: {
@@ -106,7 +135,7 @@ export const abuseService: ServiceFactory<AbuseApi> = (context): Service<AbuseAp
           if (submitter === context.self.identity)
             throw new FaultError('refused', 'You cannot report your own job.');
           await blockLocally(context, theirs ? [job, submitter] : [job]);
-          if (outbox === undefined)
+          if (outbox === undefined || stores === undefined)
             throw new FaultError(
               'refused',
               'This site does not accept reports. The job will not run here again.',
@@ -134,15 +163,20 @@ export const abuseService: ServiceFactory<AbuseApi> = (context): Service<AbuseAp
       },
     },
     start: async () => {
-      for (const list of lists) await list.load();
+      await adoptKey();
       publish();
       if (operator === undefined) return;
-      await outbox!.start();
-      disseminator.start();
+      // A new key takes a restart of the server, and a tab that was away has missed the gossip.
+      let wasAway = false;
+      context.watch(membershipContract, 'view', ({ signaling }) => {
+        if (signaling === 'up' && wasAway)
+          scope.after(random.fraction() * firstFetchMsMax, () => void refresh());
+        if (signaling !== 'joining') wasAway = signaling !== 'up';
+      });
       scope.after(random.fraction() * firstFetchMsMax, () => {
         scope.every(
           () => denyListFetchEveryMs * (0.75 + random.fraction() / 2),
-          () => void fetchLists(),
+          () => void refresh(),
         );
         void fetchLists();
       });
