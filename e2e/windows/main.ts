@@ -5,6 +5,7 @@ import { cp, mkdir, mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/pr
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
+import { parseSiteUrl, siteFetch } from '../../web/client/node/site.ts';
 import { openNetworkKey } from '../../web/client/node/store/network-key.ts';
 import { privateFolder } from '../../web/client/node/store/store-folder.ts';
 import { cachedBuild, testCache } from '../harness/build-cache.ts';
@@ -160,6 +161,8 @@ void test('local processes give the answers of a loop, and may die', limits, asy
 });
 
 void test('the store has kept running', async () => {
-  const health = (await (await fetch(`${origin}/health`)).json()) as { stores: unknown };
+  const health = (await (await siteFetch(parseSiteUrl(invite))('/health')).json()) as {
+    stores: unknown;
+  };
   assert.deepEqual(health.stores, { private: 'ok' });
 });

@@ -3,6 +3,7 @@ import { randomBytes } from 'node:crypto';
 import { mkdir, readdir, readFile, stat, truncate, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
+import { parseSiteUrl, siteFetch } from '../../client/node/site.ts';
 import { openLmdbStorage } from '../../client/node/store/lmdb-storage.ts';
 import { databaseFile } from '../../client/node/store/store-folder.ts';
 import { unwrap } from '../../kernel/lib/outcome.ts';
@@ -109,7 +110,8 @@ test('an invite link outlives a crash and a new port, and its holders learn that
   expect(refusal).toMatch(/^exit 2.*Stop its site first/);
   process.kill(Number(/process (\d+)/.exec(refusal)![1]), 'SIGKILL');
   await first.says(/is down[^]*accepts data again/);
-  expect(await first.health()).toMatchObject({ status: 'ok', stores: { private: 'ok' } });
+  const health = await siteFetch(parseSiteUrl(`${first.url}/${key}`))('/health');
+  expect(await health.json()).toMatchObject({ status: 'ok', stores: { private: 'ok' } });
   await first.stop();
 
   const second = await startSite(...flags);
