@@ -7,6 +7,27 @@ import { donate } from '../../harness/profile.ts';
 const storeOf = (page: Page) =>
   page.evaluate(() => globalThis.lull.peers().find((peer) => peer.self)?.store);
 
+/**
+ * Runs in a page. Once `mustSuspend` is set, it halts the page as a phone does, with its locks. It
+ * waits until no transaction is open, because the debugger would keep that open too.
+ */
+function suspendOnRequest(): void {
+  let open = 0;
+  const { transaction } = IDBDatabase.prototype;
+  IDBDatabase.prototype.transaction = function (...args) {
+    const begun = transaction.apply(this, args);
+    open++;
+    for (const end of ['complete', 'abort']) begun.addEventListener(end, () => open--);
+    return begun;
+  };
+  const timer = setInterval(() => {
+    if (open > 0 || !('mustSuspend' in globalThis)) return;
+    clearInterval(timer);
+    // oxlint-disable-next-line no-debugger -- it is what suspends the page
+    debugger;
+  }, 50);
+}
+
 test('a second tab that takes over keeps its own data and job, and everything the first tab stored', async ({
   cluster,
 }) => {
@@ -42,6 +63,7 @@ test('a second tab that takes over keeps its own data and job, and everything th
   // It computes on the consent that was given in the first tab.
   await waitForCommitted(second, job, 20);
 
+  await second.addInitScript(suspendOnRequest);
   await second.reload();
   await second.evaluate(() => globalThis.lull.ready);
   expect(await textsOf()).toEqual(['given to the first', 'given to the second']);
@@ -49,11 +71,10 @@ test('a second tab that takes over keeps its own data and job, and everything th
     'done',
   );
 
-  // The debugger stops a page as a phone does, and the page keeps its locks.
   const devtools = await profile.context.newCDPSession(second);
   await devtools.send('Debugger.enable');
   const paused = new Promise((resolve) => devtools.once('Debugger.paused', resolve));
-  await devtools.send('Debugger.pause');
+  await devtools.send('Runtime.evaluate', { expression: 'globalThis.mustSuspend = true' });
   await paused;
   const third = await profile.tab(cluster.server.url);
   await donate(third);
