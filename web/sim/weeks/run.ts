@@ -165,6 +165,7 @@ export class WeeksRun {
     await net.settle(shown.peek(0, 2));
     await net.settle(shown[Symbol.asyncIterator]().next());
     this.#expectReadable(shown, jobLifeMsDefault);
+    this.#expectOverdue(shown);
 
     const retained = await finish(2, smallBytes, {
       expiresAt: new Date(net.clock.wall() + 3 * dayMs),
@@ -203,6 +204,19 @@ export class WeeksRun {
     });
   }
 
+  /** After its default date, a job has results until it makes room, and then says so. */
+  #expectOverdue({ id, progress: { items } }: Job): void {
+    const holdsFor = (reader: Lull) =>
+      reader
+        .find(id)
+        .then((job) => job.peek(0, items))
+        .then(
+          (results) => results.length > 0,
+          (error: Error) => error.message.includes('is past its expiry date'),
+        );
+    this.#expect(`job ${id} is readable or has made room`, Infinity, holdsFor, jobLifeMsDefault);
+  }
+
   #expect(
     what: string,
     forMs: number,
@@ -225,6 +239,8 @@ export class WeeksRun {
     });
     this.#expectations.delete(expectation);
     this.#expectGone(id, 'deleted');
+    // No date would end a copy that a returning store brought back.
+    this.#expectGone(id, 'deleted', jobLifeMsDefault + 5 * dayMs);
   }
 
   #expectGone(id: string, reason: string, afterMs = 0): void {

@@ -20,11 +20,13 @@ test.each(plans)(
     const { violations, days } = await new WeeksRun('weeks', plan).run();
     expect(violations).toEqual([]);
     if (plan.days < 28) return;
-    // By then the first jobs have expired, and their releases too.
+    // By then the first jobs have expired, or are overdue and make room.
     const [early, late] = [days.slice(17, 22), days.slice(-5)];
     for (const figure of Object.keys(days[0]!) as (keyof DayReport)[]) {
-      const peakOf = (period: DayReport[]) => Math.max(...period.map((day) => day[figure]));
-      expect(peakOf(late), `the peak of ${figure}`).toBeLessThan(1.2 * peakOf(early));
+      // On some evenings repair is still at work, so only the quietest one shows the idle traffic.
+      const extreme = figure === 'idleBytesPerSecond' ? Math.min : Math.max;
+      const levelOf = (period: DayReport[]) => extreme(...period.map((day) => day[figure]));
+      expect(levelOf(late), `the level of ${figure}`).toBeLessThan(1.2 * levelOf(early));
     }
   },
 );
