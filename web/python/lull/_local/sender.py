@@ -137,7 +137,7 @@ class Sender:
             reporter.saved_seconds -= cost / tracker.processes
         if is_first := not reporter.has_asked:
             reporter.reason, reporter.has_asked = "The site did not answer in time.", True
-        session.gateway.connect_to_site()
+        session.gateway.connect(needs_site=True)
         session.check_trust()
         site = session.gateway.origin()
         reporter.say(f"asking the donors of {site} for help. They can read the code and its data.")

@@ -61,15 +61,9 @@ class Gateway:
     def is_connected(self) -> bool:
         return self._address is not None
 
-    def connect(self) -> None:
-        self._connect()
-
-    def connect_to_site(self) -> None:
-        """Connects to the site through a gateway process, which it starts only if the site is up.
-
-        Unlike other requests, it never falls back to a browser that computes on this machine.
-        """
-        self._connect(needs_site=True)
+    def connect(self, needs_site: bool = False) -> None:
+        """With `needs_site`, it never falls back to a browser that computes on this machine."""
+        self._connect(needs_site=needs_site)
 
     def post_briefly(self, path: str, body: bytes | None, seconds: float) -> None:
         """Sends a POST request with a timeout of `seconds`, and never starts a gateway.
