@@ -66,8 +66,8 @@ const SubmitterHelp = () => (
       <Link to="/settings">Settings</Link>, press <b>Invite</b>, and send that link.
     </Answer>
     <Answer to="Can I trust the donors?">
-      They can read your code and input, so do not submit secrets. Their results are checked only if
-      you tick <b>Check the results</b>.
+      They can read your code and input, so do not submit secrets. In a public network their results
+      are compared with each other, unless you untick <b>Check the results</b>.
     </Answer>
     <Answer to="Why does my job wait or fail?">
       Its page gives the reason, and groups failed items by cause. An item may take one minute,

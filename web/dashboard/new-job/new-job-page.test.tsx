@@ -6,6 +6,7 @@ import { templates } from '../samples/templates.ts';
 import { evaluatingSandbox } from '../../client/sdk/testing/evaluating-sandbox.ts';
 import { TestNetwork, tripleIn } from '../../client/sdk/testing/test-network.ts';
 import { openPage, pageSnapshots, type TestPage } from '../testing/test-page.ts';
+import { checkingOptions } from './draft/checking-draft.ts';
 import { draftStore } from './draft/draft-store.ts';
 import { emptyDraft } from './draft/draft.ts';
 
@@ -35,6 +36,18 @@ function followLink(url: string): void {
   history.replaceState(null, '', url);
   dispatchEvent(new Event('hashchange'));
 }
+
+test('among strangers the check is preselected, with its price, and can be turned off', async () => {
+  const { page } = await openForm('Strangers');
+  await page.holds({ 'Check the results': false });
+  pageSnapshots().setState({ hasStrangers: true });
+  await page.holds({ 'Check the results': true, Method: 'adaptive' });
+  await page.shows(/two donors compute it/);
+  await page.click('Keep open', 'checkbox');
+  await page.holds({ Method: '2' });
+  await page.toggle('Check the results');
+  expect(checkingOptions(draftStore.current().draft)).toEqual({ redundancy: 1 });
+});
 
 test('a job that is kept open is submitted with its name, code and lines', async () => {
   const { net, lull, page } = await openForm('Letters');

@@ -6,6 +6,7 @@ import { testSigner } from '../../../kernel/testing/test-crypto.ts';
 import { isWaitingFor } from '../../../kernel/lib/jobs/activity.ts';
 import { TestGroup, type GroupOptions, type TestPeer } from '../../../kernel/testing/test-group.ts';
 import { lullOf } from '../testing/lull-of.ts';
+import { TestNetwork } from '../testing/test-network.ts';
 
 const code = 'export default (n) => 2 * n';
 const doubles = (count: number) => Array.from({ length: count }, (_, n) => 2 * n);
@@ -81,6 +82,27 @@ test.each([false, true])(
     expect(await finish(job.values())).toEqual(doubles(50));
   },
 );
+
+test('the own machine finishes a long item that a stranger has left', async () => {
+  const chain = { steps: 20, stepMs: 3_000, seed: 1 };
+  const { group, lull, peers, finish } = await network(['a'], () => chain);
+  const job = lull.map(code, [0], { checkpoints: true, limits: { itemMs: 600_000 } });
+  await group.clock.advance(45_000);
+  await group.crash(peers['a']!);
+  await group.donate(peers['local']!);
+  expect(await finish(job.results())).toMatchObject([{ checked: 'trusted' }]);
+});
+
+test('a liar in another group changes no result of a sharded job', async () => {
+  const script = (index: number, tab: string) => ({
+    ms: 5_000,
+    value: 2 * index + Number(tab === 'tab 4'),
+  });
+  const net = await TestNetwork.open('default shards', { groups: 2, size: 3, script });
+  const lull = lullOf(net, net.tabs[0]!, undefined, { hasStrangers: true });
+  expect(await net.settle(lull.map(code, { range: [0, 40] }).values())).toEqual(doubles(40));
+  expect(net.tabs[4]!.started).not.toEqual([]);
+});
 
 test('one donor suffices with redundancy 1, and where there are no strangers', async () => {
   const { group, lull, peers, finish } = await network(['a']);

@@ -1,3 +1,4 @@
+import { defaultRedundancy } from '../../../client/api/job-spec.ts';
 import { useState, type ReactNode } from 'react';
 import { itemMsDefault } from '../../../kernel/limits.ts';
 import { shownValue } from '../../../data/text/json/python-json.ts';
@@ -79,6 +80,8 @@ export function TrialBar({
       if (chosen.values.length === 0) throw new Error('There is no item to try yet.');
       const tried = await trials.run(
         {
+          // A checked job has other clocks and random numbers.
+          ...(deps.snapshots.getState().hasStrangers && { redundancy: defaultRedundancy(draft) }),
           ...checked.options,
           runtime: draft.runtime,
           code: codeOf(checked.draft),
