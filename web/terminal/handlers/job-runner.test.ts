@@ -119,7 +119,10 @@ test.each([
 test('conflicting options are rejected before the site is contacted', async () => {
   const fake = fakeNet(trickle);
   await expect(
-    ran(['map', join(folder, 'job.mjs'), '--range', '0..3', '--close', '1e-9'], fake),
+    ran(
+      ['map', join(folder, 'job.mjs'), '--range', '0..3', '--redundancy', '1', '--close', '1e-9'],
+      fake,
+    ),
   ).rejects.toThrow('only if several donors');
   expect(fake.submitted).toEqual([]);
 });
