@@ -67,7 +67,7 @@ def test_a_pool_outlasts_weeks_of_sleep_but_expiry_ends_every_wait(manual):
     with lull.Pool() as pool:
         first, second = (pool.apply_async(abs, [n]) for n in range(2))
         calls = sent(manual, 2)
-        job = lull.submit(abs, [0], expiresAt=datetime.datetime.now() + datetime.timedelta(days=14))
+        job = lull.submit(abs, [0], expiresAt=lull.job(manual.jobs[0].id).expires_at)
         manual.call("skip", 20 * DAY_MS)
         manual.deliver(calls, encoded(0, 0))
         assert first.get(120) == 0
