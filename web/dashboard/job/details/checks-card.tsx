@@ -58,9 +58,9 @@ export function ChecksCard({
       ))}
       {nearlyEqual > 0 ? (
         <p className="sm">
-          In {plural(nearlyEqual, 'part')} the results differ only in the last digits, which is
-          normal between browsers. No donor is penalised. {resubmitLink} with a tolerance, or for
-          one engine only, to avoid the extra work.
+          In {plural(nearlyEqual, 'part')} the results differ only in the last digits. No donor is
+          penalised. {resubmitLink} with a tolerance, or for one engine only, to avoid the extra
+          work.
         </p>
       ) : null}
       {checks.problem === '' ? null : (
