@@ -23,7 +23,7 @@ test.each(plans)(
     // By then the first jobs have expired, or are overdue and make room.
     const [early, late] = [days.slice(17, 22), days.slice(-5)];
     for (const figure of Object.keys(days[0]!) as (keyof DayReport)[]) {
-      // On some evenings repair is still at work, so only the quietest one shows the idle traffic.
+      // Traffic has bursts on some evenings, early and late, so the quietest one shows its level.
       const extreme = figure === 'idleBytesPerSecond' ? Math.min : Math.max;
       const levelOf = (period: DayReport[]) => extreme(...period.map((day) => day[figure]));
       expect(levelOf(late), `the level of ${figure}`).toBeLessThan(1.2 * levelOf(early));
