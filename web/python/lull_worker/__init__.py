@@ -66,7 +66,7 @@ from lull_worker.missing_features import (
 from lull_worker.notices import differences, log_once
 from lull_worker.numerics.adaptation import adapt_numpy
 from lull_worker.numerics.overflow_reports import OverflowReports
-from lull_worker.own_durations import measure_own_durations
+from lull_worker.own_durations import forget_readings, measure_own_durations
 from lull_worker.placeholders import (
     PLACEHOLDER_CLASSES,
     DonorLoader,
@@ -442,6 +442,7 @@ class Worker:
         if self.is_checked:
             # Only the first item to need a temporary name would draw a seed for its generator.
             vars(tempfile)["_name_sequence"] = None
+            forget_readings()
         self.randomness.begin_item(self._index, context)
         self._local_generators = LocalGenerators(self.randomness.saved_ids())
         self._restored = [self.decode_untrusted(part) for part in self._checkpoint or ()] or [None]

@@ -1,42 +1,49 @@
 """Keeps the virtual clock of a checked job from falsifying a duration or a time budget.
 
 Donors agree on timestamps, and on the timings that libraries put in their results, because that
-clock advances by 1 ms per reading. But if the user's own function reads `time.time()` a second
-time, it is measuring, and gets real time. Should it return that, the check fails, and says why.
+clock advances by 1 ms per reading. But if the user's own code reads it a second time in one call,
+it is measuring, and gets real time. Should it return that, the check fails, and says why.
 """
 
 from __future__ import annotations
 
-import inspect
 import sys
-import time
+import types
+from typing import Callable
 
-_FIRST_READING = "lull:time"
+_CLOCK_TOOL_ID = 4
+_READERS = {"time", "time_ns", "datetime.now", "datetime.utcnow", "datetime.today"}
 
-
-class _Clock:
-    """It is no function, so that it does not bind as a method, just like the built-in one."""
-
-    def __init__(self) -> None:
-        self._virtual = time.time
-        self.__name__ = self.__qualname__ = self.__module__ = "time"
-
-    def __call__(self) -> float:
-        frame = sys._getframe(1)
-        code = frame.f_code
-        if code.co_filename.startswith("/lib/") or not code.co_flags & inspect.CO_OPTIMIZED:
-            return self._virtual()
-        # A frame keeps a name that is none of its variables until it ends (PEP 667).
-        first: tuple[float, float] | None = frame.f_locals.get(_FIRST_READING)
-        if first is not None:
-            return first[0] + time.monotonic() - first[1]
-        now = self._virtual()
-        frame.f_locals[_FIRST_READING] = now, time.monotonic()
-        return now
-
-    def __reduce__(self) -> str:
-        return "time"
+_has_read = False
 
 
-def measure_own_durations() -> None:
-    vars(time)["time"] = _Clock()
+def forget_readings() -> None:
+    global _has_read
+    _has_read = False
+
+
+def measure_own_durations(announce: Callable[[bool], object]) -> None:
+    """Calls `announce(is_first)` just before the user's code reads the clock.
+
+    `datetime.now` cannot be replaced, so calls are monitored. That costs next to nothing, because
+    each place that calls something else is reported only once.
+    """
+    monitoring = vars(sys)["monitoring"]
+
+    def on_start(code: types.CodeType, _offset: int) -> object:
+        if not code.co_filename.startswith(("/lib/", "<frozen ")):
+            monitoring.set_local_events(_CLOCK_TOOL_ID, code, monitoring.events.CALL)
+        return monitoring.DISABLE
+
+    def on_call(_code: types.CodeType, _offset: int, called: object, _first: object) -> object:
+        global _has_read
+        if type(called) is not types.BuiltinFunctionType or called.__qualname__ not in _READERS:
+            return monitoring.DISABLE
+        announce(not _has_read)
+        _has_read = True
+        return None
+
+    monitoring.use_tool_id(_CLOCK_TOOL_ID, "lull clock")
+    monitoring.register_callback(_CLOCK_TOOL_ID, monitoring.events.PY_START, on_start)
+    monitoring.register_callback(_CLOCK_TOOL_ID, monitoring.events.CALL, on_call)
+    monitoring.set_events(_CLOCK_TOOL_ID, monitoring.events.PY_START)

@@ -8,7 +8,7 @@ from front_ends import FRONT_ENDS, lull_map, pool
 import lull
 
 ORDINARY = """
-    import functools, os, random, tempfile, time, uuid, zipfile
+    import datetime, functools, os, random, tempfile, time, uuid, zipfile
     @functools.cache
     def settings():
         print("loading")
@@ -29,6 +29,12 @@ ORDINARY = """
     def timed(n):
         started = time.time()
         return sum(range(100_000)), time.time() - started, time.time() - started
+    def timed_by_dates(n):
+        started = datetime.datetime.now()
+        return [(sum(range(100_000)), datetime.datetime.now() - started) for _ in range(4)]
+    def timed_by_helper(n):
+        now = lambda: time.time_ns()
+        return [-now() + sum(range(100_000)) + now() for _ in range(4)]
 """
 
 
@@ -52,7 +58,8 @@ def test_exceptions_and_the_dates_of_files_pass(open_gateway, script, tmp_path):
         assert zipped.read("out/7.txt") == b"7"
 
 
-def test_a_measured_duration_is_refused_and_not_falsified(open_gateway, script):
+@pytest.mark.parametrize("name", ["timed", "timed_by_dates", "timed_by_helper"])
+def test_a_measured_duration_is_refused_and_not_falsified(open_gateway, script, name):
     main = script(ORDINARY)
     with pool(redundancy=2) as map, pytest.raises(lull.ItemError, match=r"duration.*redundancy=1"):
-        map(main.timed, [0])
+        map(getattr(main, name), [0])

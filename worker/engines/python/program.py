@@ -349,7 +349,7 @@ def open_job(source, functions, version, checked, votes, seeded, secret_seed, ep
         if checked:
             report_sleeps()
         if votes >= 3:
-            measure_own_durations()
+            measure_own_durations(outside.announceReading)
         exec(compile(source, FILE, "exec", dont_inherit=True), module.__dict__)
         entry = getattr(module, "run", None) or getattr(module, "reduce", None)
         if not callable(entry):

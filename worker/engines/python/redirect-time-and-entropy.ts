@@ -23,6 +23,9 @@ export class Environment {
   #item: Item | undefined;
   #clock: ItemClock | undefined;
   #lastMs = 0;
+  #announced: 'first' | 'later' | undefined;
+  /** How far the user's first reading in this call was ahead of `context.elapsed()`. */
+  #ownOffsetMs = 0;
   /** The same in every worker of a job, so that all of them load the same module. */
   readonly #loadRandom: () => number;
 
@@ -60,6 +63,11 @@ export class Environment {
     this.#clock?.sleep(BigInt(Math.round(seconds * 1e9)));
   }
 
+  /** The user's own code is about to read the clock of a checked job: see own_durations.py. */
+  announceReading(isFirst: boolean): void {
+    this.#announced = isFirst ? 'first' : 'later';
+  }
+
   random(): number {
     if (this.#item) return this.#item.random();
     this.loadDraws++;
@@ -75,14 +83,22 @@ export class Environment {
       return this.#item && this.context.votes === 3
         ? Number((this.#clock ??= this.#newClock()).timestamp()) / 1e6
         : realNow();
-    if (checked || (seeded && version === 3))
-      return Number((this.#clock ??= this.#newClock()).read('wall')) / 1e6;
+    if (checked || (seeded && version === 3)) return this.#readVirtualClock();
     // Browsers count whole milliseconds, which would give many items the same time-based seed.
     const now = realNow();
     return (this.#lastMs =
       Math.floor(this.#lastMs) === now
         ? Math.min(this.#lastMs + 0.001, now + 0.999)
         : now + Math.random() / 2);
+  }
+
+  #readVirtualClock(): number {
+    const announced = this.#announced;
+    this.#announced = undefined;
+    if (announced === 'later') return this.#ownOffsetMs + this.context.elapsed();
+    const now = Number((this.#clock ??= this.#newClock()).read('wall')) / 1e6;
+    if (announced === 'first') this.#ownOffsetMs = now - this.context.elapsed();
+    return now;
   }
 }
 
