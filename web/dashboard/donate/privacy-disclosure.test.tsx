@@ -22,6 +22,7 @@ const offer = Object.values({
   usedMiB: 'machine',
   evictableMiB: 'machine',
   allowedMiB: 'machine',
+  downloadMiB: 'machine',
   state: 'state',
   reason: 'state',
   workersAllowed: 'capacity',

@@ -5,7 +5,7 @@ export const disclosures = {
   connection:
     'Your IP address once you donate or submit, unless you hide it, how long this tab has been open, and which tabs it reaches and how quickly.',
   machine:
-    'How many cores and how much memory this machine has, its kind of browser and whether that runs only JavaScript, its clock but not its time zone, how much memory and storage you donate, and how much storage others use.',
+    'How many cores and how much memory this machine has, its kind of browser and whether that runs only JavaScript, its clock but not its time zone, how much memory and storage you donate, how much storage others use, and what is left of your daily download limit once that runs low.',
   state:
     'Whether Lull may run at each moment, or why not: somebody is at the machine, it is busy, its battery is in use or low, its connection is metered, or one of your limits applies.',
   capacity:

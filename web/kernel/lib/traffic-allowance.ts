@@ -44,6 +44,14 @@ export class TrafficAllowance {
     return (this.limits?.[direction] ?? Infinity) - this.#used[direction];
   }
 
+  /** Whether this tab must give up the roles that cause traffic for others. */
+  get isExhausted(): boolean {
+    return (
+      this.limits?.isMetered === true ||
+      Math.min(this.leftBytes('upload'), this.leftBytes('download')) <= 0
+    );
+  }
+
   /**
    * Approves one more transfer for others while anything is left, so the last one may exceed the
    * limit. Queued bytes count, or concurrent uploads would all be approved.

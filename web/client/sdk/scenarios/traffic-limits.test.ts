@@ -3,7 +3,9 @@ import { expect, test } from 'vitest';
 import { resourcesClient } from '../../../kernel/clients/resources.ts';
 import { unwrap } from '../../../kernel/lib/outcome.ts';
 import { networkContract } from '../../../kernel/protocol/contracts/network.ts';
+import { resourcesContract } from '../../../kernel/protocol/contracts/resources.ts';
 import { seededRandom } from '../../../kernel/testing/seeded-random.ts';
+import { hostTestApp } from '../testing/hosted-app.ts';
 import { TestNetwork, tripled, tripleIn, type Tab } from '../testing/test-network.ts';
 
 const MiB = 2 ** 20;
@@ -87,4 +89,33 @@ test.each([
   expect((await linkMiB(donor)).received).toBeLessThan(1);
   await net.setLimits([donor], { downloadMiBPerDay: 100 });
   expect(await net.settle(job.values())).toEqual(tripled(1));
+});
+
+test('a donor is sent no copy that exceeds what is left, and the job names its files', async () => {
+  const { net, donor } = await open('copies', 1);
+  await net.setLimits([donor], { downloadMiBPerDay: 6 });
+  await net.clock.advance(10_000);
+  const job = await net.map(1, { shared: { 'data.bin': bytesOf('data', 16) } });
+  await net.clock.advance(120_000);
+  expect((await linkMiB(donor)).received).toBeLessThan(1);
+  expect(job.reason).toContain('files exceed what is left of their daily download limit');
+  await net.setLimits([donor], { downloadMiBPerDay: 100 });
+  expect(await net.settle(job.values())).toEqual(tripled(1));
+});
+
+test('a keeper at its limit leaves the app even if nobody replaces it, and returns later', async () => {
+  const { app, clock, done, primary } = await hostTestApp(3, { replicas: 3 });
+  const { bus, lull } = primary();
+  const allow = (downloadMiBPerDay: number) =>
+    done(bus.ask(resourcesContract, 'limits', 'update', { downloadMiBPerDay }).then(unwrap));
+  await allow(1);
+  for (let call = 1; call <= 100; call++) {
+    expect(await done(app.call('x'.repeat(30_000)))).toBe(call);
+    await clock.advance(100);
+  }
+  await clock.advance(10_000);
+  expect(lull.apps()).toMatchObject([{ here: false }]);
+  expect(unwrap(await resourcesClient.getState(bus)).body.today.downloadMiB).toBe(1);
+  await allow(100);
+  await clock.until(() => app.info!.members.length === 3, 120_000);
 });

@@ -141,8 +141,8 @@ export function LimitsCard({ resources }: { resources: ResourceState }) {
           )}
           <p className="mute sm">
             Each network has its own limits. At a daily limit, this tab stops working and moving
-            data for others, and exchanges only small messages. Your own jobs and downloads count
-            too, but are never blocked.
+            data for others, and hands over its apps. It still exchanges small messages, such as its
+            group's records of jobs. Your own jobs and downloads count too, but are never blocked.
           </p>
           <div className="ticks">
             <Checkbox

@@ -34,9 +34,18 @@ export const offerSchema = v.strictObject({
     /** The part of `usedMiB` that would make room for new data. */
     evictableMiB: v.optional(amount),
     allowedMiB: amount,
+    /**
+     * What the member may still download today, if that is less than `allowedMiB`. It is 0 once any
+     * limit on traffic applies.
+     */
+    downloadMiB: v.optional(amount),
   }),
 });
 export type Offer = v.InferOutput<typeof offerSchema>;
+
+/** Whether a copy of this size fits in what the member may still download today. */
+export const mayDownload = (offer: Offer | null, bytes: number): boolean =>
+  bytes <= (offer?.storage.downloadMiB ?? Infinity) * 2 ** 20;
 
 /**
  * A store node offers the state 'off' with this reason, so that no release counts it as a donor.

@@ -60,9 +60,12 @@ export const appsService: ServiceFactory<typeof appsContract> = (context) => {
     if (platform.profileRole === 'store') return 'store';
     if (resources === undefined) return 'busy';
     const { donating, finishing, workersAllowed, anyway, limits } = resources;
+    // A busy keeper would still be sent every call, so one that is out of traffic leaves.
     const isWelcome =
       owner === self.identity ||
-      (!limits.never.includes(owner) && (limits.jobs === 'all' || limits.follow.includes(owner)));
+      (!context.traffic.isExhausted &&
+        !limits.never.includes(owner) &&
+        (limits.jobs === 'all' || limits.follow.includes(owner)));
     if (!donating || finishing || !isWelcome || limits.never.includes(id)) return 'leaving';
     return workersAllowed === 0 || anyway?.alone === true || denialReason(app) !== undefined
       ? 'busy'

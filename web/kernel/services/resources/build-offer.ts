@@ -15,6 +15,8 @@ export interface OfferInputs {
   /** 0 if the browser does not say. */
   readonly quotaBytes: number;
   readonly refusesWrites?: boolean;
+  /** What may still be downloaded for others today. */
+  readonly downloadBytes?: number;
   readonly workers: WorkerCounts;
   readonly itemsPerSecond: number;
   readonly idleSeconds: number | undefined;
@@ -32,6 +34,7 @@ export function offerOf({
   evictableBytes = 0,
   quotaBytes,
   refusesWrites = false,
+  downloadBytes = Infinity,
   workers,
   itemsPerSecond,
   idleSeconds,
@@ -42,6 +45,7 @@ export function offerOf({
   const quotaMiB =
     quotaBytes === 0 ? resources.limits.storageMiB : Math.floor(quotaBytes / mebibyte);
   const allowedMiB = durable ? Math.min(resources.limits.storageMiB, quotaMiB) : 0;
+  const downloadMiB = Math.ceil(downloadBytes / mebibyte);
   const consents = isStoreNode || (resources.donating && mayTransfer(resources));
   const { running, stopping, suspended = 0 } = workers;
   const throttle: ReasonCode | '' = suspended > 0 ? 'yielding' : '';
@@ -65,6 +69,7 @@ export function offerOf({
       usedMiB,
       ...(evictableMiB > 0 && { evictableMiB }),
       allowedMiB,
+      ...(downloadMiB < Math.max(1, allowedMiB) && { downloadMiB }),
     },
   };
 }

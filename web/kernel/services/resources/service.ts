@@ -369,6 +369,7 @@ class ResourcesService implements Service<typeof resourcesContract> {
 
   #offer(): Offer {
     const { clock, machine, storage, profileRole } = this.context.platform;
+    const { traffic } = this.context;
     return offerOf({
       resources: this.#published ?? this.#decideNow().state,
       memoryMiB: machine.memoryMiB,
@@ -378,6 +379,7 @@ class ResourcesService implements Service<typeof resourcesContract> {
       evictableBytes: this.#evictableBytes,
       quotaBytes: this.#quotaBytes,
       refusesWrites: this.#refusesWrites,
+      downloadBytes: traffic.isExhausted ? 0 : traffic.leftBytes('download'),
       workers: this.#counts,
       itemsPerSecond: this.#itemsPerSecond,
       webKit: this.context.platform.sandbox.webKit?.(),

@@ -208,7 +208,7 @@ export class Keeper {
       );
     const unavailability = this.deps.unavailability(this.app);
     if (unavailability === 'leaving')
-      return 'The keepers of this app have chosen to stop running it, and no other donor is available.';
+      return 'The keepers of this app have chosen to stop running it or reached a traffic limit, and no other donor is available.';
     if (unavailability !== undefined)
       return 'The keepers of this app are using their machines, and no other donor is available.';
     const exhausted = this.deps.registry.certificates.isExhausted(this.app)

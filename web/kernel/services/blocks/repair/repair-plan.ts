@@ -4,6 +4,7 @@ import type { IdentityId, ObjectId, PeerId, StoreId } from '../../../lib/ids.ts'
 import { rendezvousRank } from '../../../lib/distributed/rendezvous-hashing.ts';
 import type { Urgency } from '../../../protocol/contracts/blocks.ts';
 import { storesForOthers, type Member } from '../../../protocol/contracts/membership.ts';
+import { mayDownload } from '../../../protocol/donors/offer.ts';
 import { kFor, nMaxOf, smallCopiesFor } from '../coding/redundancy-policy.ts';
 import { objectHealthOf, distinctHoldersOf, maximumMatching } from '../holdings/object-health.ts';
 import { hasHeadroom } from '../store/headroom.ts';
@@ -131,8 +132,11 @@ export function planRepair(
     isWithinShare !== undefined &&
     !(isEndangered && offer && isWithinShare(offer.storage.allowedMiB));
   const missingUnder = (k: number) => {
-    const members = context.members.filter((member) =>
-      offersRoom(member, urgency, (facts.size ?? 0) / k, needsFreeSpace(member)),
+    const bytes = (facts.size ?? 0) / k;
+    const members = context.members.filter(
+      (member) =>
+        mayDownload(member.offer, bytes) &&
+        offersRoom(member, urgency, bytes, needsFreeSpace(member)),
     );
     return missingSlotsOf(facts, k, holdings, present, { ...context, members }, identities);
   };

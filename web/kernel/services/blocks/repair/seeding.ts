@@ -14,6 +14,7 @@ import { indexesOf, type Coding } from '../coding/layout.ts';
 import { transferMs, type MemberView } from '../member-view.ts';
 import { offersRoom, type RepairTask, type SlotPlacement } from './repair-plan.ts';
 import type { SliceRebuilder } from './slice-rebuilder.ts';
+import { mayDownload } from '../../../protocol/donors/offer.ts';
 import { shareOfOne } from '../store/admission.ts';
 import { urgencyOf } from '../store/headroom.ts';
 import type { SliceStore } from '../store/slice-store.ts';
@@ -96,6 +97,10 @@ export class Seeding {
       ...(storesLocally && own !== undefined && hasStore(own) ? [own] : []),
       ...order
         .filter((member) => offersRoom(member, urgencyOf(manifest), manifest.size / k))
+        .filter(
+          ({ identity, offer }) =>
+            identity === manifest.by || mayDownload(offer, manifest.size / k),
+        )
         .filter(
           ({ peer, offer }) =>
             !this.#dropped.has(peer) &&
