@@ -74,7 +74,7 @@ def map(
 ) -> Results:
     """Calls `fn(item)` or `fn(item, task)` for each of `rows` on donors, and returns a list.
 
-    rows       any iterable or a DataFrame; a path is sent with its file
+    rows       any iterable or a DataFrame; the file of a path must be in `shared`
     table      instead of rows: a CSV, TSV or .xlsx file, whose rows arrive as dicts
     local      True makes `processes` compute on this machine, and asks donors where that pays
     args       becomes task.args

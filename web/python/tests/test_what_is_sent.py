@@ -150,6 +150,10 @@ LOOKUPS = {
     "__dict__": "fn = lambda x: config.__dict__.get(x)",
     "eval": "from config import *\nfn = lambda x: eval(f'len({x})')",
     "passed globals": "from config import *\nfn = lambda x: 'a {BETA}'.format(**globals())",
+    "a copy of the globals": "from config import *\nfn = lambda x: eval(x, globals().copy())",
+    "a global's method": "BETA = {1: 2}\nfn = lambda x: list(globals()[x].items())",
+    "a variable's method": "config.BETA = {1: 2}\nfn = lambda x: list(vars(config)[x].values())",
+    "a prefix": "top_a = 1\nfn = lambda x: [k for k in list(globals()) if k.startswith('top_')]",
     "an upper-case name": "fn = lambda x: getattr(config, x.upper())\nitems = ['beta']",
     "a name in an object": """
 import argparse
@@ -191,7 +195,11 @@ def test_later_calls_name_further_variables(open_gateway, script, front_end):
 
 @pytest.mark.parametrize("front_end", [lull_map, pool])
 @pytest.mark.parametrize(
-    "listing", ["vars(config)", "config.__dict__.items()", "dir(config)", "globals().values()"]
+    "listing",
+    [
+        *("vars(config)", "config.__dict__.items()", "dir(config)", "globals().values()"),
+        *("sorted(globals())", "globals().keys()", "[k for k in globals() if k.startswith('K')]"),
+    ],
 )
 def test_going_through_a_module_is_refused_before_sending(open_gateway, script, front_end, listing):
     main = script(f"import config\nfn = lambda x: len({listing})", {"config.py": "KEY = 'k'"})

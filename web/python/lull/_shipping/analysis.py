@@ -12,13 +12,14 @@ from collections.abc import Iterable, Iterator
 from typing import Any
 
 from lull._shipping.definition import parse_if_valid
-from lull._shipping.lookups import builds_text, template_of
+from lull._shipping.lookups import builds_text, is_prefix, template_of
 from lull._shipping.source import nested_code
 
 _GLOBAL_READS = {"LOAD_GLOBAL", "LOAD_NAME", "DELETE_GLOBAL", "LOAD_FROM_DICT_OR_GLOBALS"}
 _BINARY_FORMATS = {"Struct", "calcsize", "iter_unpack", "pack", "unpack", "unpack_from"}
 _BRANCHES = (ast.BoolOp, ast.If, ast.IfExp, ast.Try)
 _LISTING = re.compile(r"(?:\w+\.)?(?:vars|dir|getmembers)\(([\w.]+)|([\w.]+)\.__dict__")
+_ITERATING = {"For", "comprehension", "filter", "list", "set", "sorted", "tuple"}
 _FILE_TIMES = {"st_mtime", "st_mtime_ns", "st_ctime", "getmtime", "getctime"}
 
 
@@ -55,9 +56,14 @@ def imported_modules(source: str | bytes) -> set[str]:
 
 
 def _may_list(node: Any) -> bool:
-    if isinstance(node, ast.Call):
-        return callee_of(node) in ("vars", "dir", "getmembers", "globals")
-    return isinstance(node, ast.Attribute) and node.attr in ("__dict__", "items", "values", "copy")
+    """Whether an expression gives a whole namespace, unlike `vars(config)[name].items()`."""
+    if isinstance(node, ast.Attribute):
+        return (
+            _may_list(node.value) if node.attr in ("items", "values") else node.attr == "__dict__"
+        )
+    if (name := isinstance(node, ast.Call) and callee_of(node)) in ("copy", "keys"):
+        return _may_list(getattr(node.func, "value", None))
+    return name in ("vars", "dir", "getmembers", "globals")
 
 
 def callee_of(call: ast.Call) -> str:
@@ -99,7 +105,8 @@ class Usage:
             yield "calls getcwd(), but donors have another working folder. Pass mirror=True"
         for name in sorted(self.attributes & _FILE_TIMES):
             yield f"reads {name}, but files on donors have other times"
-        if "globals()" in self.listed and "startswith" not in self.attributes:
+        has_prefix = "startswith" in self.attributes and any(map(is_prefix, self.strings))
+        if "globals()" in self.listed and not has_prefix:
             yield "goes through globals(), but donors get only those that it names. Pass a dict"
         if self.has_native_long:
             yield "uses the format l or L, which has 4 bytes on donors. For 8, use q or Q"
@@ -112,7 +119,8 @@ class Usage:
                 if found := _LISTING.match(text):
                     self.listed.add(found[1] or found[2])
                 elif text.startswith("globals()"):
-                    is_loop = "." in text or isinstance(node, (ast.For, ast.comprehension))
+                    user = callee_of(node) if isinstance(node, ast.Call) else type(node).__name__
+                    is_loop = user in _ITERATING or text.endswith(("items", "keys()", "values"))
                     self.listed.add("globals()" if is_loop else "eval()")
 
     def _visit(self, node: ast.AST, optional: bool) -> Iterator[ast.AST]:

@@ -13,6 +13,8 @@ from lull._shipping.ordering import DEFINITION_TYPES
 from lull._shipping.parts import parts_of
 from lull._values.instances import has_type
 
+_LOOKUPS = {"getattr", "hasattr", "attrgetter", "methodcaller", "vars", "__dict__", "format"}
+is_prefix = re.compile(r"\w*[^_]_").fullmatch
 _CASES = ("upper", "lower", "title", "capitalize")
 
 
@@ -34,6 +36,10 @@ class Lookups:
     @property
     def evaluates(self) -> bool:
         return not self.words.isdisjoint(("eval", "exec", "eval()"))
+
+    @property
+    def computes_names(self) -> bool:
+        return self.evaluates or not self.words.isdisjoint(_LOOKUPS)
 
     def scan(self, items: object) -> None:
         """Sets `strings` to the possible parts of names in the job's values and in `items`."""

@@ -38,6 +38,7 @@ from lull._shipping.computed_imports import ComputedImports
 from lull._shipping.definition import parse_definition, parse_if_valid
 from lull._shipping.loader import CLIENT_CLASSES
 from lull._shipping.local_limits import LocalLimits
+from lull._shipping.lookups import is_prefix
 from lull._shipping.namespaces import Namespaces, unnamed_message
 from lull._shipping.ordering import DEFINITION_TYPES, LoadOrder, Variable
 from lull._shipping.parts import walk_parts
@@ -64,17 +65,6 @@ from lull._values.registry import UnsupportedValue
 from lull._values.result_pickles import PICKLE_PROTOCOL, UNSTABLE_PICKLES
 
 _INTROSPECTION = {"__subclasses__", "__import__", "import_module"}
-_LOOKUPS = {
-    "getattr",
-    "hasattr",
-    "attrgetter",
-    "methodcaller",
-    "vars",
-    "__dict__",
-    "eval",
-    "exec",
-    "format",
-}
 _SINGLETON_TYPES = (type(None), type(...), type(NotImplemented))
 _FUNCTION_ATTRIBUTES = ("__name__", "__qualname__", "__module__", "__doc__")
 
@@ -153,7 +143,7 @@ class JobPickler(pickle.Pickler):
         For example, with `eval(text)` or `import_module(name)`, a string argument may name one.
         """
         found = self.namespaces
-        may_release = found.withheld and not _LOOKUPS.isdisjoint(found.lookups.words)
+        may_release = found.withheld and found.lookups.computes_names
         return bool(found.dynamic or self._computed_imports.templates or may_release)
 
     def number(self, value: Any) -> int:
@@ -482,7 +472,7 @@ class JobPickler(pickle.Pickler):
         steps += found.release([*filter(lookups.may_build, found.withheld)])
         # Code that goes through `globals()` usually picks names by their start.
         picks = "startswith" in lookups.words or lookups.evaluates
-        starts = tuple(one for one in lookups.names if picks and re.fullmatch(r"\w*[^_]_", one))
+        starts = tuple(filter(is_prefix, lookups.names)) if picks else ()
         for scope in found.dynamic.values():
             names = [name for name in scope if not found.is_bound(scope, name)]
             steps += found.bind(
