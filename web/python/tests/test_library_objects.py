@@ -12,7 +12,7 @@ from scipy import spatial
 from sklearn import linear_model, multioutput, neighbors, svm
 
 import lull
-from lull._front_ends.local_fallback import _notify_once
+from lull._base.errors import notify_once
 from lull._shipping.narrowed_state import set_compiled_state
 from lull._shipping.pickler import JobPickler
 from lull._values.data_objects import _ESTIMATORS
@@ -57,7 +57,7 @@ def test_everyday_results(scientific):
 @pytest.mark.soak_only
 @pytest.mark.parametrize("name", N_JOBS)
 def test_n_jobs(scientific_gateway, name, capsys):
-    _notify_once.cache_clear()
+    notify_once.cache_clear()
     with joblib.parallel_config(backend="lull"):
         got = N_JOBS[name](-1)
     assert_close(got, N_JOBS[name](1), name)
@@ -135,7 +135,7 @@ def test_a_parallel_whose_result_cannot_return_goes_on_locally(open_gateway, scr
     main = script(LOGGED)
     # joblib reuses its processes, which stay in the working folder of an earlier test.
     get_reusable_executor().shutdown()
-    _notify_once.cache_clear()
+    notify_once.cache_clear()
     with joblib.parallel_config(backend="lull", outputs=["calls.log"]):
         results = joblib.Parallel(2)(joblib.delayed(main.address)(n) for n in range(6))
         assert joblib.Parallel(2)([joblib.delayed(main.address)(-1)]) == [("emscripten", -1)]
@@ -148,7 +148,7 @@ def test_a_parallel_whose_result_cannot_return_goes_on_locally(open_gateway, scr
 
 
 def test_an_estimator_that_cannot_return_is_never_sent(manual, capsys):
-    _notify_once.cache_clear()
+    notify_once.cache_clear()
     with joblib.parallel_config(backend="lull"):
         model = multioutput.MultiOutputRegressor(svm.SVR(), n_jobs=2).fit(POINTS, POINTS)
     assert len(model.estimators_) == 2 and not manual.jobs

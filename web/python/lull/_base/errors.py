@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import contextlib
 import contextvars
+import functools
 import re
 import sys
 import warnings
@@ -77,6 +78,19 @@ def describe_failure(error: dict[str, Any]) -> str:
     return message if name in ("FileError", "TraceError") else f"{name}: {message}"
 
 
+def cancellation() -> LullError:
+    return LullError(
+        "The pool was terminated or interrupted before the call finished.", "job-ended"
+    )
+
+
+def broken_pool(message: str) -> Exception:
+    # This is imported late, because it loads multiprocessing.
+    from concurrent.futures.process import BrokenProcessPool
+
+    return BrokenProcessPool(message)
+
+
 class RemoteTraceback(Exception):
     def __str__(self) -> str:
         return f'\n"""\n{self.args[0]}\n"""'
@@ -148,3 +162,6 @@ def notify(message: str) -> None:
     """
     with contextlib.suppress(OSError, ValueError):
         print(f"lull: {message}", file=sys.stderr, flush=True)
+
+
+notify_once = functools.cache(notify)

@@ -89,8 +89,7 @@ class Executor(concurrent.futures.Executor):
 
         `kill_workers` does the same, because donors cannot be sent signals.
         """
-        self._dispatcher.close()
-        self._dispatcher.cancel_all()
+        self.shutdown(wait=False, cancel_futures=True)
 
     kill_workers = terminate_workers
 

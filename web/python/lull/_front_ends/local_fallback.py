@@ -11,7 +11,7 @@ import functools
 import threading
 from typing import Any, Callable
 
-from lull._base.errors import ItemError, LullError, notify
+from lull._base.errors import ItemError, LullError, notify_once
 from lull._front_ends.local_dispatcher import LocalDispatcher
 from lull._jobs.dispatcher import Dispatcher
 from lull._shipping.call_bundle import Invocation
@@ -83,7 +83,7 @@ class LocalFallback:
     def _go_local(self, reason: str) -> None:
         if not self._is_local:
             self._is_local = True
-            _notify_once(f"this Parallel runs on your own machine. {reason}")
+            notify_once(f"this Parallel runs on your own machine. {reason}")
             assert isinstance(self.dispatcher, Dispatcher)
             self.dispatcher.cancel_all()
 
@@ -149,8 +149,3 @@ def _unreturnable_estimator(call: Invocation) -> str | None:
 
 def _is_estimator(value: Any) -> bool:
     return hasattr(type(value), "get_params")
-
-
-@functools.cache
-def _notify_once(message: str) -> None:
-    notify(message)

@@ -13,6 +13,7 @@ import weakref
 from collections.abc import Hashable, Iterable, Iterator
 from typing import Any, Callable, NamedTuple
 
+from lull._base.errors import cancellation
 from lull._base.weak_method import weak_method
 from lull._checking.sample_check import function_key
 from lull._jobs.call import CallGroup
@@ -24,7 +25,6 @@ from lull._local.local_side import LocalSide
 from lull._local.pool_pipes import PoolPipes
 from lull._local.request import LocalRequest
 from lull._local.task import Task
-from lull._local.worker import cancellation
 from lull._options.options import Options
 
 CALLS_PER_MAP_MAX = 4096
@@ -204,9 +204,8 @@ class LocalPool(_StandardPool):  # type: ignore[misc]
     ) -> _MapSpec:
         self._check_running()
         latest, key = self._latest_iteration, function_key(function)
-        # With `resume=`, a loop that an error has ended gives way to its next attempt.
-        if latest and latest[0] == key and latest[1].has_just_raised and latest[1].identities:
-            latest[1].interrupt()
+        if latest and latest[0] == key:
+            latest[1].yield_to_retry()
         request = self._side.request(function, (), items)
         self._latest_iteration = (key, request.calls) if request else None
         shape = ONE_ITEM if size == 1 else MAP_CHUNK

@@ -14,6 +14,7 @@ from lull._checking.sample_check import function_key
 from lull._front_ends.local_pool import CALLS_PER_MAP_MAX, local_pool_class
 from lull._front_ends.mixing import become
 from lull._front_ends.pool_results import AsyncResult, Callback, ResultIterator
+from lull._jobs.call import CallGroup
 from lull._jobs.call_encoder import WorkerSetup
 from lull._jobs.dispatcher import Dispatcher
 from lull._jobs.donor_request import DonorRequest
@@ -66,7 +67,7 @@ class Pool:
         self._dispatcher.inherit()
         self._callback_lock = threading.RLock()
         self._iterators: list[ResultIterator] = []
-        self._latest: tuple[Hashable, ResultIterator] | None = None
+        self._latest: tuple[Hashable, CallGroup] | None = None
 
     def apply(
         self, func: _Function, args: Iterable[Any] = (), kwds: Mapping[str, Any] | None = None
@@ -191,7 +192,7 @@ class Pool:
         futures = request.submit_chunks(function, self._paced(items), size)
         iterator = ResultIterator(request.calls, futures, is_ordered)
         self._iterators = [*(other for other in self._iterators if not other.is_fed), iterator]
-        self._latest = function_key(function), iterator
+        self._latest = function_key(function), request.calls
         return iterator
 
     def _paced(self, items: Iterable[Any]) -> Iterator[tuple[Any]]:

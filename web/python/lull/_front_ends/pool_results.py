@@ -8,7 +8,7 @@ import threading
 from collections.abc import Iterator, Sequence
 from typing import Any, Callable
 
-from lull._base.errors import LullError
+from lull._base.errors import cancellation
 from lull._base.interruptible import InterruptSafeCondition, wait_interruptibly
 from lull._jobs.call import CallGroup, CallThread
 
@@ -26,11 +26,7 @@ def _timeout_error() -> Exception:
 
 
 def _error_of(future: AnyFuture) -> BaseException | None:
-    if future.cancelled():
-        return LullError(
-            "The pool was terminated or interrupted before the call finished.", "job-ended"
-        )
-    return future.exception()
+    return cancellation() if future.cancelled() else future.exception()
 
 
 class AsyncResult:
@@ -114,7 +110,7 @@ class ResultIterator:
         self._values: collections.deque[Any] = collections.deque()
         self._unread = 0
         self._is_bounded = True
-        self.is_fed = self._has_just_raised = False
+        self.is_fed = False
         CallThread(target=self._feed, args=(futures,), name="lull-input", daemon=True).start()
 
     def __iter__(self) -> ResultIterator:
@@ -122,7 +118,7 @@ class ResultIterator:
 
     def next(self, timeout: float | None = None) -> Any:
         with self._calls.blocking(), self._changed:
-            self._has_just_raised = False
+            self._calls.has_just_raised = False
             while not self._values:
                 if not self._wait_for(self._has_news, timeout):
                     raise _timeout_error()
@@ -132,20 +128,12 @@ class ResultIterator:
                 self._unread -= 1
                 self._changed.notify_all()
                 if (error := _error_of(future)) is not None:
-                    self._has_just_raised = True
+                    self._calls.has_just_raised = True
                     raise error
                 self._values.extend(future.result())
             return self._values.popleft()
 
     __next__ = next
-
-    def yield_to_retry(self) -> None:
-        """With `resume=`, cancels this `imap`'s remaining calls if its last `next()` raised.
-
-        The pool calls this when the script maps the same function again, which is then a retry.
-        """
-        if self._has_just_raised and self._calls.identities:
-            self._calls.interrupt()
 
     def stop_waiting_for_reader(self) -> None:
         with self._changed:

@@ -46,6 +46,14 @@ class CallGroup:
         self.cancel()
         self._abandon(self.identities)
 
+    def yield_to_retry(self) -> None:
+        """With `resume=`, cancels this `imap`'s remaining calls if its last `next()` raised.
+
+        The pool calls this when the script maps the same function again, which is then a retry.
+        """
+        if self.has_just_raised and self.identities:
+            self.interrupt()
+
     def on_raise(self) -> None:
         """Tells `resume=` that one call of this map has raised, so the script may repeat the map.
 
@@ -56,7 +64,29 @@ class CallGroup:
             self._abandon(self.identities)
 
 
-class CallFuture(concurrent.futures.Future[Any]):
+class GuardedFuture(concurrent.futures.Future[Any]):
+    """A future that cancels its group's calls if Ctrl-C ends a wait for it."""
+
+    _group: CallGroup
+
+    def exception(self, timeout: float | None = None) -> BaseException | None:
+        def has_ended(seconds: float) -> bool:
+            with contextlib.suppress(concurrent.futures.TimeoutError):
+                concurrent.futures.Future.exception(self, seconds)
+            return self.done()
+
+        if not self.done():
+            with self._group.blocking():
+                wait_interruptibly(has_ended, timeout)
+        return super().exception(0)
+
+    def result(self, timeout: float | None = None) -> Any:
+        if self.exception(timeout) is not None:
+            self._group.on_raise()
+        return super().result(0)
+
+
+class CallFuture(GuardedFuture):
     """The future of a call that goes to donors.
 
     It can be cancelled until its result arrives, because only then are its files and printed text
@@ -75,17 +105,6 @@ class CallFuture(concurrent.futures.Future[Any]):
 
     def running(self) -> bool:
         return self.is_sent and not self.done()
-
-    def exception(self, timeout: float | None = None) -> BaseException | None:
-        if not self.done():
-            with self._group.blocking():
-                wait_interruptibly(lambda s: concurrent.futures.wait([self], s).done, timeout)
-        return super().exception(0)
-
-    def result(self, timeout: float | None = None) -> Any:
-        if self.exception(timeout) is not None:
-            self._group.on_raise()
-        return super().result(0)
 
     def claim(self) -> bool:
         """Takes the sole right to set this future's outcome, and returns whether that succeeded.

@@ -6,13 +6,11 @@ mixed into the standard result objects after the pool has created them.
 
 from __future__ import annotations
 
-import concurrent.futures
-import contextlib
 import functools
 from typing import Any
 
 from lull._base.interruptible import wait_interruptibly
-from lull._jobs.call import CallGroup
+from lull._jobs.call import CallGroup, GuardedFuture
 
 _StandardResult: Any = object
 
@@ -59,28 +57,8 @@ class _GuardedIterator(_StandardResult):  # type: ignore[misc]
     __next__ = next
 
 
-class _GuardedFuture(_StandardResult):  # type: ignore[misc]
-    """A mixin for an executor's future that cancels its call if Ctrl-C ends a wait for it."""
-
-    def exception(self, timeout: float | None = None) -> Any:
-        def has_ended(seconds: float) -> bool:
-            with contextlib.suppress(concurrent.futures.TimeoutError):
-                concurrent.futures.Future.exception(self, seconds)
-            return bool(self.done())
-
-        if not self.done():
-            with self._group.blocking():
-                wait_interruptibly(has_ended, timeout)
-        return super().exception(0)
-
-    def result(self, timeout: float | None = None) -> Any:
-        if self.exception(timeout) is not None:
-            self._group.on_raise()
-        return super().result(0)
-
-
 @functools.cache
 def _guarded_class(standard: type) -> type:
-    kinds = {"get": _GuardedAsyncResult, "next": _GuardedIterator, "result": _GuardedFuture}
+    kinds = {"get": _GuardedAsyncResult, "next": _GuardedIterator, "result": GuardedFuture}
     guard = next(kind for method, kind in kinds.items() if hasattr(standard, method))
     return type(standard.__name__, (guard, standard), {"__module__": standard.__module__})

@@ -14,6 +14,7 @@ import weakref
 from collections.abc import Iterator
 from typing import TYPE_CHECKING, Callable, NamedTuple
 
+from lull._base.errors import broken_pool
 from lull._jobs.call import CallThread
 
 if TYPE_CHECKING:
@@ -61,11 +62,9 @@ class LinkServer:
             if not self._threads:
                 self._start_thread(self._accept)
         except RuntimeError as error:
-            from concurrent.futures.process import BrokenProcessPool
-
             # Workers must fail instead of waiting for an answer.
             self._listener.close()
-            raise BrokenProcessPool(f"The pool cannot serve its workers: {error}") from error
+            raise broken_pool(f"The pool cannot serve its workers: {error}") from error
 
     def close(self) -> None:
         from multiprocessing.connection import Client

@@ -225,7 +225,6 @@ class _OriginReading(Reading):
 class _OriginReader(StateReader):
     def __init__(self, skipped: Container[str] = ()) -> None:
         super().__init__()
-        self._ignored.refresh()
         self._skipped = skipped
 
     def read_value(self, values: Sequence[object]) -> _OriginReading:

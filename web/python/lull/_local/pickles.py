@@ -21,7 +21,7 @@ from lull._shipping.ordering import DEFINITION_TYPES
 from lull._shipping.pickler import is_importable
 from lull._shipping.session import Session
 from lull._shipping.unsendable import refuse_shared_state
-from lull._values.instances import new_instance
+from lull._values.numbered_pickles import NumberingPickler, _numbered_object
 from lull._values.numpy_values import reduce_mapped_array
 from lull._values.registry import UnsupportedValue
 
@@ -29,45 +29,21 @@ from lull._values.registry import UnsupportedValue
 _LARGE_ARRAY_BYTES = 2**20
 
 
-def _numbered_object(number: int | str) -> object:
-    """A placeholder in pickles for an object that the receiver already has, under `number`.
-
-    `load_local` replaces this function with a lookup.
-    """
-
-
 def _default_generator(module: str) -> object:
     importlib.import_module(module)
     return default_generators()[module]
-
-
-def reduce_exception(error: BaseException) -> Any:
-    """Tells pickle to restore an exception without calling its `__init__`.
-
-    Pickle normally calls the class with `error.args`, which a custom `__init__` may not accept.
-    """
-    return new_instance, (type(error), error.args), vars(error)
 
 
 def numbered_roots(roots: Iterable[object]) -> dict[int, object]:
     return {-1 - at: root for at, root in enumerate(roots)}
 
 
-class LocalPickler(pickle.Pickler):
-    """A pickler that writes only a number for each object whose id is a key of `numbers`."""
-
-    def __init__(self, write: Callable[[bytes], object], numbers: Mapping[int, int]) -> None:
-        super().__init__(types.SimpleNamespace(write=write))
-        self._numbers = numbers
+class LocalPickler(NumberingPickler):
+    """Also pickles handles such as pipes, which only a running process can take over."""
 
     def reducer_override(self, value: Any) -> Any:
-        kind: Any = type(value)
-        if id(value) in self._numbers:
-            return _numbered_object, (self._numbers[id(value)],)
-        if kind.__reduce__ is BaseException.__reduce__ and inspect.isfunction(kind.__init__):
-            return reduce_exception(value)
-        reduce = _handle_reducer(kind)
-        return reduce(value) if reduce else NotImplemented
+        reduce = id(value) not in self._numbers and _handle_reducer(type(value))
+        return reduce(value) if reduce else super().reducer_override(value)
 
 
 def _handle_reducer(kind: type) -> Any:
@@ -153,25 +129,6 @@ def _reduce_to_mapping(view: Any) -> Any:
 def _mapped_view(kind: type, path: str, shape: Any, dtype: Any, start: int, strides: Any) -> Any:
     numpy = sys.modules["numpy"]
     return numpy.ndarray(shape, dtype, numpy.memmap(path, mode="r+"), start, strides).view(kind)
-
-
-class _LocalUnpickler(pickle.Unpickler):
-    objects: Mapping[Any, object]
-
-    def find_class(self, module: str, name: str) -> Any:
-        if (module, name) == (__name__, _numbered_object.__name__):
-            return self.objects.__getitem__
-        return super().find_class(module, name)
-
-
-def load_local(data: bytes, objects: Mapping[Any, object]) -> Any:
-    """Unpickles data from the script or a local worker, looking numbered objects up in `objects`.
-
-    Never pass it data from a donor, because unpickling can run arbitrary code.
-    """
-    unpickler = _LocalUnpickler(io.BytesIO(data))
-    unpickler.objects = objects
-    return unpickler.load()
 
 
 def dump_local(

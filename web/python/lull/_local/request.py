@@ -12,7 +12,7 @@ import types
 from collections.abc import Iterable
 from typing import Callable, NamedTuple
 
-from lull._base.errors import LullError, held_warnings
+from lull._base.errors import LullError, cancellation, held_warnings
 from lull._base.generators import default_generators, generator_digest
 from lull._jobs.call_encoder import CallEncoder
 from lull._jobs.request import Prepared, Request, StreamKeys
@@ -23,7 +23,6 @@ from lull._local.route import Route
 from lull._local.router import Router
 from lull._local.spool import Spool, SpooledPickle
 from lull._local.task import Task
-from lull._local.worker import cancellation
 from lull._local.worker_streams import StreamScope
 from lull._protocol.call_context import CAPTURED, ENTROPY, has_item_task, lacks_task
 from lull._random.discovery import find_generators

@@ -77,7 +77,7 @@ class SavedAnswers:
 
 def _task_key(task: Task) -> str:
     """Returns what identifies a task's calls in every run, or "" if their results are not saved."""
-    if not task.saved or task.saved.is_saved or (call := task.saved.identity).obstacle:
+    if not task.saved or task.saved.is_saved or (call := task.saved.call).obstacle:
         return ""
     environment = [(name, os.environ.get(name)) for name in sorted(call.code.variables)]
     occurrences = sorted(call.occurrences.items())

@@ -9,7 +9,7 @@ import threading
 from collections.abc import Container, Iterator
 from typing import TYPE_CHECKING, Any, Callable, NamedTuple
 
-from lull._local.worker import broken_pool
+from lull._base.errors import broken_pool
 from lull._local.worker_start import WorkerStart, start_worker
 from lull._local.worker_status import (
     AWAITING_TASK,

@@ -13,11 +13,11 @@ from lull._jobs.call import CallGroup, JobCall
 from lull._local.calls import ONE_ITEM, Calls
 from lull._local.link import Endpoint
 from lull._local.messages import PackedResult, Precondition
-from lull._local.pickles import load_local
 from lull._local.route import Route
 from lull._local.worker import open_task
 from lull._local.workload import Workload
 from lull._receiving.saved_call import SavedCall
+from lull._values.numbered_pickles import load_numbered
 
 _task_ids = itertools.count(1)
 
@@ -113,7 +113,7 @@ class Task:
 
     def load(self, result: PackedResult) -> tuple[object, BaseException | None]:
         try:
-            loaded = load_local(result.data, self.objects)
+            loaded = load_numbered(result.data, self.objects)
         except Exception as error:
             return None, error
         if not result.traceback:

@@ -16,11 +16,10 @@ import types
 from collections.abc import Mapping
 from typing import TYPE_CHECKING, Any, Callable, cast
 
-from lull._base.errors import LullError
+from lull._base.errors import LullError, broken_pool, cancellation
 from lull._local.calls import Calls
 from lull._local.link import Endpoint, Link
 from lull._local.messages import EncodingOrder, Packed, PackedResult, PollReply, Printed
-from lull._local.pickles import reduce_exception
 from lull._local.worker_answers import AnswerJudge
 from lull._local.worker_code import WorkerCode
 from lull._local.worker_encoding import encode_order
@@ -30,6 +29,7 @@ from lull._local.worker_status import WorkerStatus
 from lull._local.worker_streams import LocalStreams
 from lull._shipping.pickler import is_importable
 from lull._traces.state import StateReader
+from lull._values.numbered_pickles import reduce_exception
 
 if TYPE_CHECKING:
     from lull._local.worker_session import WorkerSession
@@ -311,16 +311,3 @@ def _make_loadable(error: Exception) -> None:
             copyreg.pickle(kind, reduce_exception)
         except Exception:
             pass  # The pool reports that itself.
-
-
-def cancellation() -> LullError:
-    return LullError(
-        "The pool was terminated or interrupted before the call finished.", "job-ended"
-    )
-
-
-def broken_pool(message: str) -> Exception:
-    # This is imported late, because it loads multiprocessing.
-    from concurrent.futures.process import BrokenProcessPool
-
-    return BrokenProcessPool(message)

@@ -17,11 +17,12 @@ from lull._checking.cross_check import LocalTask
 from lull._local.calls import MAP_CHUNK, STARMAP_CHUNK, Calls
 from lull._local.messages import CodeUpdate, Packed, PackedResult, Scope
 from lull._local.origin import WorkerOrigin
-from lull._local.pickles import dump_local, find_cloudpickle, load_local, numbered_roots
+from lull._local.pickles import dump_local, find_cloudpickle, numbered_roots
 from lull._local.worker_loader import CopyLoader, NativeLoader, PatchLoader
 from lull._protocol.call_context import lacks_task, with_item_task
 from lull._protocol.row_failure import RowFailure
 from lull._shipping.changed_variables import ChangedVariables
+from lull._values.numbered_pickles import load_numbered
 
 
 class _LoadedCode:
@@ -123,7 +124,7 @@ class WorkerCode:
         """
         if packed.roots == self._roots_pickle:
             return False
-        self.roots = numbered_roots(load_local(packed.roots, self._known))
+        self.roots = numbered_roots(load_numbered(packed.roots, self._known))
         self._objects, self._roots_pickle = {**self._known, **self.roots}, packed.roots
         self._numbers = {id(one): number for number, one in self._objects.items()}
         return True
@@ -135,12 +136,12 @@ class WorkerCode:
         """
         objects = self._objects
         if packed.roots != self._roots_pickle:
-            objects = {**self._known, **numbered_roots(load_local(packed.roots, self._known))}
+            objects = {**self._known, **numbered_roots(load_numbered(packed.roots, self._known))}
         arrays = {
             f"array {at}": array.view(sys.modules["numpy"].ndarray)
             for at, array in enumerate(packed.arrays)
         }
-        return Calls(*load_local(packed.calls, collections.ChainMap[Any, Any](arrays, objects)))
+        return Calls(*load_numbered(packed.calls, collections.ChainMap[Any, Any](arrays, objects)))
 
     def runner(self, calls: Calls) -> Callable[[int, int], list[object]]:
         """Returns a function `run(start, end)` that returns the values of that slice of calls.

@@ -8,6 +8,7 @@ import threading
 from collections.abc import Collection, Iterable
 from typing import cast
 
+from lull._base.errors import broken_pool, cancellation
 from lull._local.code_updates import NOTHING_LOADED, Loaded, code_update
 from lull._local.messages import (
     Answer,
@@ -23,7 +24,6 @@ from lull._local.origin import OriginDigests
 from lull._local.router import Router
 from lull._local.task import Span, Task
 from lull._local.task_tracker import TaskTracker
-from lull._local.worker import broken_pool, cancellation
 from lull._local.worker_answers import CHECK_ANSWER, DROP_ANSWER, USE_ANSWER
 from lull._local.worker_files import FileUse
 from lull._local.workload import Workload

@@ -14,10 +14,11 @@ from collections.abc import Mapping
 from typing import Any, Callable, NamedTuple
 
 from lull._base.digests import digest_of
+from lull._base.errors import broken_pool, cancellation
 from lull._local.link import Endpoint
 from lull._local.messages import CodeUpdate
 from lull._local.origin import WorkerOrigin
-from lull._local.worker import PoolWorker, broken_pool, cancellation
+from lull._local.worker import PoolWorker
 from lull._local.worker_status import WorkerStatus
 
 _PARENT_POLL_SECONDS = 0.5

@@ -13,6 +13,7 @@ from lull._base.errors import (
     ItemError,
     LullError,
     RemoteTraceback,
+    broken_pool,
     describe_failure,
     printable,
 )
@@ -104,10 +105,7 @@ class OutcomeDecoder(ResultDecoder):
         BaseException.__setattr__(error, "__cause__", cause)
         if not report.in_initializer:
             return error
-        # This import is deferred, because it loads multiprocessing.
-        from concurrent.futures.process import BrokenProcessPool
-
-        broken = BrokenProcessPool("The initializer failed on a donor.")
+        broken = broken_pool("The initializer failed on a donor.")
         broken.__cause__ = error
         return broken
 

@@ -11,7 +11,7 @@ import contextlib
 import functools
 import os
 from collections.abc import Collection, Iterator
-from typing import Any, Callable, Protocol
+from typing import TYPE_CHECKING, Any, Callable
 
 from lull._base.errors import LullError
 from lull._files.file_effects import real_paths_of, writes_of
@@ -20,24 +20,17 @@ from lull._files.workspace import Workspace
 from lull._protocol.call_context import CAPTURED, ENTROPY, RANDOM_SOURCES
 from lull._protocol.effects import NO_EFFECTS, Effects
 from lull._protocol.row_failure import RowFailure
-from lull._receiving.result_decoder import Outcome, ResultDecoder
+from lull._receiving.result_decoder import Outcome
 from lull._resume.file_changes import FileChange
 from lull._resume.former.adoption import adopt_former_result, refuse_former_repetition
 from lull._resume.history import COMMAND_LINE, as_clause
-from lull._resume.identity import CallIdentity
 from lull._resume.journal_entry import JournalEntry
 from lull._resume.records import ResultRecord
 from lull._resume.saved_results import SavedResults
-from lull._resume.value_pickles import dump_value, load_value
+from lull._values.numbered_pickles import dump_numbered, load_numbered
 
-
-class ResumableCall(Protocol):
-    """The attributes of a call that `resume=` needs to save and to reuse its result."""
-
-    name: str
-    decoder: ResultDecoder
-    chunk_size: int | None
-    identity: CallIdentity | None
+if TYPE_CHECKING:
+    from lull._receiving.receiver import Expected
 
 
 class SavedCall:
@@ -49,16 +42,16 @@ class SavedCall:
     def __init__(
         self,
         saved: SavedResults,
-        expected: ResumableCall,
+        expected: Expected,
         is_cancelled: Callable[[], bool] = lambda: False,
         workspace: Workspace | None = None,
     ) -> None:
         assert expected.identity
         self._saved, self._folder, self._ledger = saved, saved.folder, saved.ledger
         self._decoder, self._name, self._rows = expected.decoder, expected.name, expected.chunk_size
-        self._call = expected.identity
+        self.call = expected.identity
         self._files = saved.file_state(workspace) if workspace else None
-        self._entry = entry = JournalEntry(saved, self._call, self._files, is_cancelled)
+        self._entry = entry = JournalEntry(saved, self.call, self._files, is_cancelled)
         self._trace, self._inputs = entry.trace, entry.inputs
         self._author = self._refusal = ""
         self._changes: dict[str, str] | None = None
@@ -74,10 +67,6 @@ class SavedCall:
         """The saved result's position in the `resume=` folder. Older results sort first."""
 
     @property
-    def identity(self) -> CallIdentity:
-        return self._call
-
-    @property
     def context(self) -> str:
         """The digest of the code, variables, packages and options that the call depends on."""
         return self._trace.context
@@ -87,7 +76,7 @@ class SavedCall:
 
         Raises if it is unsafe to resume, as when running the call would append to a file twice.
         """
-        call, entry, folder, reason = self._call, self._entry, self._folder, ""
+        call, entry, folder, reason = self.call, self._entry, self._folder, ""
         with folder.lock:
             self._ledger.recover()
             if folder.former:
@@ -118,7 +107,7 @@ class SavedCall:
             raise LullError(message, "storage")
         self.printed, self._changes, self._author = [*record.printed], record.changes, record.author
         if record.line is None:
-            return Outcome("", {}, load_value(record.pickled or b"", self._call.code.objects))
+            return Outcome("", {}, load_numbered(record.pickled or b"", self.call.code.objects))
         outcome = self._decode(record, journal.get(record.numbers))
         self.printed.append(("stdout", outcome.effects.stdout))
         is_written = record.changes is not None
@@ -132,7 +121,7 @@ class SavedCall:
         with self._folder.lock:
             if self._changes is not None:
                 for file, change in self._changes.items():
-                    self._ledger.redo(file, change, self._call)
+                    self._ledger.redo(file, change, self.call)
                 return
             try:
                 is_written = effects.written and files.accepts(effects, workspace)
@@ -153,7 +142,7 @@ class SavedCall:
         Call this for failed calls too, since one may have cached a file's contents for later calls.
         """
         assert self._files
-        call, entry, effects, files = self._call, self._entry, outcome.effects, self._files
+        call, entry, effects, files = self.call, self._entry, outcome.effects, self._files
         is_checked = files.workspace.rules.is_checked
         with self._folder.lock:
             entry.choose_key({ENTROPY, *call.code.generators} if is_checked else effects.drawn)
@@ -186,7 +175,7 @@ class SavedCall:
             yield
         except Exception as error:
             if not self._trace.is_cancelled():
-                self._saved.note_failure(self._call, error, is_traceless=True)
+                self._saved.note_failure(self.call, error, is_traceless=True)
             raise
         finally:
             with self._folder.lock:
@@ -240,13 +229,13 @@ class SavedCall:
         rows = value if self._rows and error is None else ()
         if error is not None or any(type(row) is RowFailure for row in rows):
             changes = self._commit(None)
-            self._saved.note_failure(self._call, error or Exception(), not changes)
+            self._saved.note_failure(self.call, error or Exception(), not changes)
             return False
         try:
-            pickled = dump_value(value, self._call.code.objects)
+            pickled = dump_numbered(value, self.call.code.objects)
         except Exception:
             pickled = None
-            self._folder.history.note_unsaved(self._call.name, "return what cannot be pickled")
+            self._folder.history.note_unsaved(self.call.name, "return what cannot be pickled")
         self._commit(pickled)
         return True
 
@@ -260,7 +249,7 @@ class SavedCall:
         Otherwise it returns why no saved result is reused, or "". `stale` is an outdated one, if
         any.
         """
-        call, entry, folder, changes = self._call, self._entry, self._folder, list[str]()
+        call, entry, folder, changes = self.call, self._entry, self._folder, list[str]()
         if call.obstacle:
             reason = f"it uses {call.obstacle}"
         elif not (stale or reason):
@@ -278,7 +267,7 @@ class SavedCall:
         return reason
 
     def _decode(self, record: ResultRecord, numbers: list[int | None]) -> Outcome:
-        known = {n: one for n, one in zip(numbers, self._call.code.objects) if n is not None}
+        known = {n: one for n, one in zip(numbers, self.call.code.objects) if n is not None}
         decoder = self._decoder.renumbered(known)
         return decoder.outcome(record.job, record.line or {}, self._name, self._rows)
 
@@ -342,7 +331,7 @@ class SavedCall:
 
     def _commit(self, pickled: bytes | None) -> list[FileChange]:
         """Saves a local call's changes to files, and its result unless `pickled` is None."""
-        entry, history, name = self._entry, self._folder.history, self._call.name
+        entry, history, name = self._entry, self._folder.history, self.call.name
         with self._folder.lock:
             entry.choose_key(self.drawn)
             if file := self._inputs.note_database_writes():

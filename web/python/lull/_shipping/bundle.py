@@ -13,7 +13,7 @@ from typing import Any, Callable, NamedTuple
 from lull._base.digests import digest_of, files_digest
 from lull._base.errors import LullError
 from lull._files.file_session import FileSession
-from lull._protocol.caller_platform import PLATFORM_FILE
+from lull._protocol.caller_platform import PLATFORM_FILE, platform_files
 from lull._protocol.warning_filters import export_filters
 from lull._shipping.analysis import imported_modules
 from lull._shipping.captures import SentVariables
@@ -84,7 +84,7 @@ class Bundle:
         self._library_settings = LibrarySettings(job)
         self.variables = SentVariables(job)
         job.namespaces.mirrors_folders = files is not None and files.rules.mirrors
-        job.requirements.add_platform(job.namespaces.mirrors_folders)
+        job.requirements.files.update(platform_files(job.namespaces.mirrors_folders))
         try:
             self._pickle(job, function, items, args)
         except (LullError, Warning, OSError):

@@ -90,7 +90,7 @@ class LibrarySettings:
         steps = {one: options_step(one) or _assignment_step(one) for one in self._assigned}
         # If reading the settings fails, `_search` has already recorded that.
         with contextlib.suppress(Exception):
-            steps.update(_known_settings(self._job, self._used))
+            steps.update(_known_settings(self._used))
         now = {target: repr(step.call) for target, step in steps.items() if step}
         return sorted({target for target, _ in now.items() ^ self.sent.items()})
 
@@ -162,7 +162,7 @@ class LibrarySettings:
                     yield target, f"the effect of `{line:.80}{'...' * (len(line) > 80)}`"
                 else:
                     inspected.add(library)
-        yield from _known_settings(job, used)
+        yield from _known_settings(used)
         for target in patched_names(inspected):
             if target not in reported and not _IGNORED_SETTINGS.match(target):
                 yield target, f"the change to {target}"
@@ -184,7 +184,7 @@ def _notebook_cells() -> int:
     return len(vars(sys.modules["__main__"]).get("_ih", ()))
 
 
-def _known_settings(job: JobPickler, used: set[str]) -> Iterator[tuple[str, Step]]:
+def _known_settings(used: set[str]) -> Iterator[tuple[str, Step]]:
     """Yields the mpmath, csv and Matplotlib settings, as names and instructions for donors.
 
     These settings are read from the libraries, so it does not matter how the script made them.

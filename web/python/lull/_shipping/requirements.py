@@ -10,7 +10,6 @@ import zoneinfo
 
 from lull._base.errors import is_lull_module
 from lull._base.modules import SCRIPT_MODULES, is_installed, is_standard_module
-from lull._protocol.caller_platform import platform_files
 from lull._shipping.local_packages import local_version
 from lull._values.numpy_values import has_builtin_equivalent
 from lull._values.registry import Reduced
@@ -85,9 +84,6 @@ class Requirements:
 
     def is_withheld(self, name: str) -> bool:
         return name in self._withheld
-
-    def add_platform(self, mirrors: bool) -> None:
-        self.files.update(platform_files(mirrors))
 
     def add_value(self, reduced: Reduced) -> None:
         tag = reduced[0]

@@ -48,8 +48,6 @@ _REMOTE_CLASSES = {
 class UnreadableError(Exception):
     """Raised if an object's state cannot be read, so that Lull cannot tell whether it changed."""
 
-    pass
-
 
 class Contents(NamedTuple):
     """The values that an object directly holds, which Lull hashes to detect changes to the object.

@@ -12,9 +12,7 @@ from types import FrameType
 from typing import Any
 
 from lull._base.errors import is_lull_module
-from lull._base.modules import is_own_path
-
-_MAIN_MODULES = ("__main__", "__mp_main__")
+from lull._base.modules import SCRIPT_MODULES, is_own_path
 
 
 def canonical_module_name(name: object) -> str:
@@ -22,7 +20,7 @@ def canonical_module_name(name: object) -> str:
 
     A spawned `multiprocessing` worker imports the script under the former name.
     """
-    return "__main__" if type(name) is not str or name in _MAIN_MODULES else name
+    return "__main__" if type(name) is not str or name in SCRIPT_MODULES else name
 
 
 def module_namespace(module: object) -> dict[str, Any]:

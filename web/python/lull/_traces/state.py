@@ -9,7 +9,7 @@ import collections
 import itertools
 import time
 import types
-from collections.abc import Container, Hashable, Iterable, Mapping
+from collections.abc import Collection, Hashable, Iterable, Mapping
 from typing import Any, NamedTuple
 
 from lull._base.generators import default_generators
@@ -55,13 +55,14 @@ class StateReader:
     `ignored` has the ids of objects whose contents are left out.
     """
 
-    def __init__(self, ignored: Container[int] = ()) -> None:
-        self._ignored = _IgnoredIds(ignored)
+    def __init__(self, ignored: Collection[int] = ()) -> None:
+        self._given = ignored
+        self._update_ignored()
         self._readings: dict[tuple[str, Hashable], tuple[Reading, StateVariable]] = {}
         self._layouts: dict[int, InstanceLayout] = {}
 
     def read(self, function: object, arguments: object) -> State:
-        self._ignored.refresh()
+        self._update_ignored()
         argument_ids = MutableIds()
         roots = self._walk(function), self._walk(arguments, argument_ids)
         first = [variable for root in roots for variable in root.variables]
@@ -82,13 +83,17 @@ class StateReader:
 
     def read_all(self) -> dict[str, bytes]:
         """Returns the digests of the variables in all of the user's modules that are loaded."""
-        self._ignored.refresh()
+        self._update_ignored()
         return _variable_digests(self._read_variables(map(module_variable, own_modules())))
 
     def forget(self) -> None:
         """Clears the cached digests, so that the next `read` sees the variables' current values."""
         self._readings.clear()
         self._layouts.clear()
+
+    def _update_ignored(self) -> None:
+        """Also leaves out the global generators. NumPy's may have been imported just now."""
+        self._ignored = {*self._given, *map(id, default_generators().values())}
 
     def _read_settings(self) -> dict[str, bytes]:
         return {name: _digest_of(self._walk(one)) for name, one in current_settings().items()}
@@ -133,24 +138,6 @@ def changed_name(before: Mapping[str, bytes], after: Mapping[str, bytes]) -> str
     members = (one for one in sorted(before.keys() ^ after.keys()) if one.startswith(prefix))
     names = (one for one in members if one.removeprefix(prefix).isidentifier())
     return next(names, prefix.rstrip(".") or "the script's globals")
-
-
-class _IgnoredIds:
-    """The ids of the objects that are left out when a call's state is digested.
-
-    They are the ids passed to the constructor, and those of the global generators of `random` and
-    `numpy.random`.
-    """
-
-    def __init__(self, given: Container[int]) -> None:
-        self._given = given
-        self._defaults: set[int] = set()
-
-    def refresh(self) -> None:
-        self._defaults = {id(generator) for generator in default_generators().values()}
-
-    def __contains__(self, key: object) -> bool:
-        return key in self._defaults or key in self._given
 
 
 def _digest_or_unique(reading: Reading) -> bytes:

@@ -12,7 +12,7 @@ from typing import NamedTuple, NoReturn
 
 from lull._base.errors import PACKAGE, LullError
 from lull._base.version import VERSION
-from lull._transport.programs import find_program, find_programs, path_folders
+from lull._transport.programs import find_programs, path_folders
 from lull._transport.runtimes import find_deno, find_node, runtime_install_command
 
 _NPM_SCRIPT = "web/terminal/lull.mjs"
@@ -43,7 +43,7 @@ def find_command() -> LullCommand | None:
     installed = _installed_command()
     if __name__ != PACKAGE and _WHEEL_SCRIPT.is_file():
         return installed if installed and version_of(installed) == VERSION else _own_command()
-    if not installed and (npx := find_program("npx")):
+    if not installed and (npx := next(find_programs("npx", path_folders()), None)):
         # npx must not look for this name in the registry.
         return LullCommand([npx, "--no", "--offline", "lull"], is_guess=True)
     return installed

@@ -20,7 +20,3 @@ def find_programs(name: str, folders: Sequence[str]) -> Iterator[str]:
     names = (f"{name}.exe", f"{name}.cmd") if sys.platform == "win32" else (name,)
     paths = (os.path.join(folder, file) for file in names for folder in folders)
     return (path for path in paths if os.path.isfile(path) and os.access(path, os.X_OK))
-
-
-def find_program(name: str) -> str | None:
-    return next(find_programs(name, path_folders()), None)
