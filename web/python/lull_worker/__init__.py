@@ -25,7 +25,6 @@ from lull._protocol.guard_rules import GuardRules, declared_rules
 from lull._protocol.increments import split_code
 from lull._protocol.job_args import JobArgs
 from lull._protocol.revision import REVISION
-from lull._protocol.use_chain import UseChain
 from lull._protocol.warning_filters import ignore_pyodide_warnings, import_filters
 from lull._shipping.changed_variables import ChangedVariables
 from lull._traces.buffers import ATOM_TYPES
@@ -79,6 +78,7 @@ from lull_worker.preloading import import_for_reuse, renew_authentication_key
 from lull_worker.recursive_caches import allow_recursive_caches
 from lull_worker.strftime import portable_strftime
 from lull_worker.trace_guard import TraceGuard
+from lull_worker.use_chain import UseChain
 from lull_worker.wide_hash import refused_hash, wide_hash
 from lull_worker.withheld_libraries import withhold_libraries
 

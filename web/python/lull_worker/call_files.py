@@ -23,10 +23,10 @@ from typing import Any, Callable
 from lull._base.import_hooks import when_imported
 from lull._base.paths import is_within
 from lull._protocol.effects import NO_EFFECTS, PATH_CHARS_MAX, Effects
-from lull._protocol.use_chain import UseChain
 from lull_worker.memory_maps import replace_mmap, save_mappings
 from lull_worker.name_rules import name_rules
 from lull_worker.notices import differences, log_difference, note_difference
+from lull_worker.use_chain import UseChain
 
 # In the sandbox. Not all of /tmp, because the user's folders may be mirrored there.
 _SCRATCH = "/tmp/lull-scratch"

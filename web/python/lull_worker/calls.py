@@ -9,13 +9,13 @@ from typing import Any, Callable
 from lull._protocol.call_context import lacks_task, with_item_task
 from lull._protocol.report import RAISED, Report
 from lull._random.entropy import task_random
-from lull._shipping.loader import Loader
 from lull._values.instances import attributes_of, content_of
 from lull._values.registry import UnsupportedValue
 from lull_worker.codecs import ResultEncoder
 from lull_worker.diagnostics.error_notes import add_error_notes, is_out_of_memory
 from lull_worker.item_randomness import ItemRandomness
 from lull_worker.numerics.overflow_reports import OverflowReports
+from lull_worker.placeholders import DonorLoader
 from lull_worker.tracebacks import format_traceback
 
 _TRACEBACK_FRAMES_MAX = 50
@@ -44,7 +44,7 @@ class CallRunner:
 
     def __init__(
         self,
-        loader: Loader,
+        loader: DonorLoader,
         initializer: Callable[[], Any] | None,
         overflows: OverflowReports | None,
         randomness: ItemRandomness,

@@ -16,7 +16,6 @@ from lull._base.errors import warn
 from lull._base.modules import is_own_module, is_standard_module
 from lull._protocol.effects import WITH_EFFECTS, has_only
 from lull._protocol.report import RAISED, Report
-from lull._shipping.loader import Loader
 from lull._values.budget import Budget
 from lull._values.data_objects import reduce_data_object
 from lull._values.decoder import Decoder
@@ -29,6 +28,7 @@ from lull._values.standard import reduce_standard
 from lull_worker.effect_recorder import ResultWithEffects
 from lull_worker.input_files import InputFiles, InputPath, input_path
 from lull_worker.notices import log_once
+from lull_worker.placeholders import DonorLoader
 from lull_worker.result_pickler import dump_result
 
 register("input-path", input_path, str)
@@ -67,7 +67,7 @@ class PeerDecoder(Decoder):
 class InputDecoder(PeerDecoder):
     """For items and args, which the author of the code wrote."""
 
-    def __init__(self, loader: Loader, files: InputFiles) -> None:
+    def __init__(self, loader: DonorLoader, files: InputFiles) -> None:
         super().__init__(loader.objects)
         self._loader, self._files = loader, files
 
@@ -87,7 +87,9 @@ class WorkerEncoder(Encoder):
     encodes_models = True
     """Such as splines and estimators, which a receiver may lack the library for."""
 
-    def __init__(self, loader: Loader, reduce_foreign: Callable[[Any], Reduced | None]) -> None:
+    def __init__(
+        self, loader: DonorLoader, reduce_foreign: Callable[[Any], Reduced | None]
+    ) -> None:
         super().__init__(loader.numbers)
         self._loader, self._reduce_foreign = loader, reduce_foreign
 

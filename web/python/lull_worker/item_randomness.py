@@ -17,7 +17,7 @@ from lull._base.generators import (
 from lull._protocol.call_context import UNKNOWN_REPETITION, CallContext, row_keys
 from lull._protocol.default_states import unpack_default_state
 from lull._protocol.effects import TraceError
-from lull._random.ambiguous_draws import AMBIGUOUS_IN_MAP, AMBIGUOUS_IN_POOL
+from lull._random.ambiguous_draws import AMBIGUOUS_IN_POOL
 from lull._random.call_streams import CallStreams, seed_from_key
 from lull._random.discovery import find_generators
 from lull._random.entropy import Entropy
@@ -31,6 +31,10 @@ from lull_worker.index_streams import IndexStreams
 from lull_worker.notices import note_difference
 from lull_worker.seedings import Seedings
 
+_AMBIGUOUS_IN_MAP = (
+    "An item draws from a copy of a seeded random generator. Pass seed= to give each item numbers "
+    "of its own, or create the generator inside the function to give all items the same."
+)
 _ENTROPY_DIFFERENCE = "It uses os.urandom, secrets or uuid4, whose values no donor should know."
 
 
@@ -165,7 +169,7 @@ class ItemRandomness:
         calls, self._is_in_call, self._previous_failed = self._calls, False, False
         calls.end_call()
         if calls.ambiguous.take() or self._is_ambiguous:
-            raise TraceError(AMBIGUOUS_IN_POOL if self._has_keys else AMBIGUOUS_IN_MAP)
+            raise TraceError(AMBIGUOUS_IN_POOL if self._has_keys else _AMBIGUOUS_IN_MAP)
         used, is_shared = calls.indexed.end_item(index, rewinds=True)
         if is_shared:
             raise TraceError(SHARED_INDEXED_ERROR)

@@ -6,13 +6,13 @@ import sys
 from typing import Callable
 
 from lull._protocol.increments import CodeLoadError, Increment, increments_in
-from lull._shipping.loader import Loader
+from lull_worker.placeholders import DonorLoader
 
 
 class LoadedCode:
     """The job's own code has been loaded, and `load_own` does so again."""
 
-    def __init__(self, loader: Loader, load_own: Callable[[], None]) -> None:
+    def __init__(self, loader: DonorLoader, load_own: Callable[[], None]) -> None:
         self._loader, self._load_own = loader, load_own
         self._loaded: list[Increment | None] = [None]
         self._failure: str | None = None

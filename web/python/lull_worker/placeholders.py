@@ -126,6 +126,22 @@ class DonorLoader(Loader):
         when_imported("joblib.parallel", _stand_in_for_backend)
         self.hash: Callable[[object], int] | None = None
         """Replaces the built-in function for code that uses its values."""
+        self.skipped = b""
+        """A byte for each item, nonzero if an earlier run has its result and donors skip it."""
+        self.uses_getstate = False
+        """Whether donors call `__getstate__` on the objects that they return as results.
+
+        They do for a pool, as `multiprocessing` would, but not for a map that replaces a loop.
+        """
+        self.pickles_results = False
+
+    def reset(self) -> None:
+        """Forgets the job's functions, classes and modules. Libraries stay imported."""
+        for name in self.modules.keys() - {"__main__"}:
+            sys.modules.pop(name, None)
+        for loaded in (self.objects, self.numbers, self.modules, self._reimports):
+            loaded.clear()
+        self.sources, self.first_lines, self._job_stream = [], (), None
 
     def function(self, code: types.CodeType, variables: dict[str, Any], *rest: Any) -> Any:
         if self.hash and uses_hash_values(code):

@@ -18,10 +18,6 @@ AMBIGUOUS_IN_POOL = (
     f"{_CAUSE}. Pass streams=True to give each call numbers of its own, or streams=False for a "
     "standard pool's numbers, which repeat from copy to copy."
 )
-AMBIGUOUS_IN_MAP = (
-    "An item draws from a copy of a seeded random generator. Pass seed= to give each item numbers "
-    "of its own, or create the generator inside the function to give all items the same."
-)
 
 
 class _Watched:

@@ -17,15 +17,12 @@ from lull._values.instances import attributes_of
 # A collection whose first elements lead to no generator is taken to be plain data.
 _SAMPLE = 32
 _NEAREST = 200
-_SNAPSHOT_OBJECTS = 5_000
 _Edges = Callable[[Any], Iterable[Any]]
-_CACHE = type(functools.cache(len))
-_FUNCTIONS = (types.FunctionType, types.MethodType)
 _ATOMS = frozenset((int, float, str, bytes, bool, type(None)))
 _COLLECTIONS = (list, tuple, dict)
 _OPAQUE_HOLDERS = (
     *(types.CellType, types.MethodType, types.BuiltinMethodType, types.GeneratorType),
-    *(property, _CACHE),
+    *(property, type(functools.cache(len))),
 )
 
 
@@ -42,11 +39,11 @@ def find_generators(
     def generators(values: Iterable[Any]) -> dict[int, Any]:
         return {id(one): one for one in values if is_generator(one) and id(one) not in ignored}
 
-    found = generators(_reachable(roots, limit, _state, _scope, _sample))
+    found = generators(reachable(roots, limit, _state, _scope, _sample))
     indexed: dict[int, Any] = {}
-    for value in _reachable(roots if found else [], limit, _state, _scope):
-        if generators(_reachable(_sample(value), limit, _state, _sample)):
-            inside = generators(_reachable([value], limit, _state, _contents))
+    for value in reachable(roots if found else [], limit, _state, _scope):
+        if generators(reachable(_sample(value), limit, _state, _sample)):
+            inside = generators(reachable([value], limit, _state, _contents))
             if len(inside) > 1:
                 indexed.update(inside)
     return [one for key, one in found.items() if key not in indexed], list(indexed.values())
@@ -57,34 +54,10 @@ def generators_in(value: Any) -> list[Any]:
 
     It runs whenever a job saves a checkpoint, so it visits only the first `_NEAREST` objects.
     """
-    return [one for one in _reachable([value], _NEAREST, _state, _sample) if is_generator(one)]
+    return [one for one in reachable([value], _NEAREST, _state, _sample) if is_generator(one)]
 
 
-class Snapshot:
-    """A shallow snapshot of a job's variables, to detect later whether a call has changed them."""
-
-    def __init__(self, roots: list[Any]) -> None:
-        nearest = _reachable(roots, _SNAPSHOT_OBJECTS, _job_variables)
-        self._parts = [(one, _parts(one)) for one in nearest]
-        cached = [one.__wrapped__ for one, _ in self._parts if type(one) is _CACHE]
-        self.cached_code = {one.__code__ for one in cached if type(one) in _FUNCTIONS}
-
-    def has_changed(self) -> bool:
-        for value, (size, children) in self._parts:
-            new_size, new_children = _parts(value)
-            if new_size != size or [id(c) for c in new_children] != [id(c) for c in children]:
-                return True
-        return False
-
-
-def _parts(value: Any) -> tuple[int, list[Any]]:
-    if type(value) is _CACHE:
-        return value.cache_info().currsize, []
-    size = len(value) if type(value) in (*_COLLECTIONS, set) else 0
-    return size, _job_variables(value)
-
-
-def _job_variables(value: Any) -> list[Any]:
+def job_variables(value: Any) -> list[Any]:
     """Returns the objects that a value refers to, or an empty list if it is one of Lull's objects.
 
     Those are skipped because they hold the worker's bookkeeping, which every call changes.
@@ -95,7 +68,7 @@ def _job_variables(value: Any) -> list[Any]:
     return [*_state(value), *_scope(value), *_sample(value)]
 
 
-def _reachable(start: Iterable[Any], limit: int | None, *edges: _Edges) -> Iterator[Any]:
+def reachable(start: Iterable[Any], limit: int | None, *edges: _Edges) -> Iterator[Any]:
     queue, seen = list(start), set[int]()
     for value in queue:
         if type(value) not in _ATOMS and id(value) not in seen:

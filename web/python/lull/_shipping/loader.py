@@ -57,16 +57,8 @@ class Loader(ClassLoader, ViewLoader):
         super().__init__()
         self.sources: list[str] = []
         self.first_lines: Sequence[int] = ()
-        self.skipped = b""
-        """A byte for each item, nonzero if an earlier run has its result and donors skip it."""
         self.entry_point: Any = None
         self.entry_function: object = None
-        self.uses_getstate = False
-        """Whether donors call `__getstate__` on the objects that they return as results.
-
-        They do for a pool, as `multiprocessing` would, but not for a map that replaces a loop.
-        """
-        self.pickles_results = False
         self.default_seeds: dict[str, int] = {}
         self.salt: int | None = 0
         self.modules: dict[str, types.ModuleType] = {}
@@ -89,14 +81,6 @@ class Loader(ClassLoader, ViewLoader):
         while stream.tell() < len(data):
             unpickler.load()
         io.BytesIO.__init__(stream)
-
-    def reset(self) -> None:
-        """Forgets the job's functions, classes and modules. Libraries stay imported."""
-        for name in self.modules.keys() - {"__main__"}:
-            sys.modules.pop(name, None)
-        for loaded in (self.objects, self.numbers, self.modules, self._reimports):
-            loaded.clear()
-        self.sources, self.first_lines, self._job_stream = [], (), None
 
     def unpickle(self, data: bytes) -> Any:
         """Loads consecutive pickles that share one memo, and returns the last value."""
@@ -258,9 +242,6 @@ class Loader(ClassLoader, ViewLoader):
         # On donors, a subclass's stand-in detects any use. A simple one is enough here, because
         # this class only repeats calls that have succeeded on a donor.
         return (lambda *_: sys.exit(message)) if is_callable else object()
-
-    def withhold(self, name: str, message: str) -> None:
-        """Does nothing here. On donors, it makes reading `sys.argv` or `os.environ[name]` fail."""
 
     def recreate(
         self, variable: tuple[Any, int, str], path: Any, kind: str, message: str, is_callable: bool

@@ -12,8 +12,8 @@ from typing import Any
 
 from lull._base.generators import generator_state
 from lull._base.modules import is_own_module
-from lull._random.discovery import Snapshot
 from lull._random.states import same_state
+from lull_worker.diagnostics.snapshot import Snapshot
 from lull_worker.notices import log_once
 
 _JUMPS = frozenset((*dis.hasjrel, *dis.hasjabs))
