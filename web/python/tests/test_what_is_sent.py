@@ -155,6 +155,10 @@ LOOKUPS = {
     "a variable's method": "config.BETA = {1: 2}\nfn = lambda x: list(vars(config)[x].values())",
     "a prefix": "top_a = 1\nfn = lambda x: [k for k in list(globals()) if k.startswith('top_')]",
     "an upper-case name": "fn = lambda x: getattr(config, x.upper())\nitems = ['beta']",
+    "a padded name": """
+from config import *
+fn = lambda x: globals().get(x.strip().upper(), 0)
+items = [" beta"]""",
     "a name in an object": """
 import argparse
 args = argparse.Namespace(name="BETA")
@@ -199,6 +203,7 @@ def test_later_calls_name_further_variables(open_gateway, script, front_end):
     [
         *("vars(config)", "config.__dict__.items()", "dir(config)", "globals().values()"),
         *("sorted(globals())", "globals().keys()", "[k for k in globals() if k.startswith('K')]"),
+        "[k for k in globals() if not k.startswith('tmp_')]",
     ],
 )
 def test_going_through_a_module_is_refused_before_sending(open_gateway, script, front_end, listing):

@@ -12,13 +12,14 @@ from collections.abc import Iterable, Iterator
 from typing import Any
 
 from lull._shipping.definition import parse_if_valid
-from lull._shipping.lookups import builds_text, is_prefix, template_of
+from lull._shipping.lookups import builds_text, template_of
 from lull._shipping.source import nested_code
 
 _GLOBAL_READS = {"LOAD_GLOBAL", "LOAD_NAME", "DELETE_GLOBAL", "LOAD_FROM_DICT_OR_GLOBALS"}
 _BINARY_FORMATS = {"Struct", "calcsize", "iter_unpack", "pack", "unpack", "unpack_from"}
 _BRANCHES = (ast.BoolOp, ast.If, ast.IfExp, ast.Try)
 _LISTING = re.compile(r"(?:\w+\.)?(?:vars|dir|getmembers)\(([\w.]+)|([\w.]+)\.__dict__")
+_PREFIX_TEST = re.compile(r"(?!.* or )(.* and )?\w+\.startswith\('\w*[^\W_]_'\)")
 _ITERATING = {"For", "comprehension", "filter", "list", "set", "sorted", "tuple"}
 _FILE_TIMES = {"st_mtime", "st_mtime_ns", "st_ctime", "getmtime", "getctime"}
 
@@ -66,6 +67,13 @@ def _may_list(node: Any) -> bool:
     return name in ("vars", "dir", "getmembers", "globals")
 
 
+def _keeps_prefix(node: Any) -> bool:
+    """Whether a condition keeps only names with a start such as "rate_", which donors all get."""
+    is_kept = isinstance(node, ast.If) and not isinstance(node.body[0], ast.Continue)
+    tests = [node.test] if is_kept else getattr(node, "ifs", ())
+    return any(_PREFIX_TEST.match(ast.unparse(test)) for test in tests)
+
+
 def callee_of(call: ast.Call) -> str:
     return getattr(call.func, "attr", getattr(call.func, "id", ""))
 
@@ -89,7 +97,7 @@ class Usage:
 
         "eval()" stands for passing `globals()` on, as to a format or a library that evaluates text.
         """
-        self._package = package
+        self._tree, self._package = tree, package
         pending = [(tree, False)]
         while pending:
             node, optional = pending.pop()
@@ -105,8 +113,7 @@ class Usage:
             yield "calls getcwd(), but donors have another working folder. Pass mirror=True"
         for name in sorted(self.attributes & _FILE_TIMES):
             yield f"reads {name}, but files on donors have other times"
-        has_prefix = "startswith" in self.attributes and any(map(is_prefix, self.strings))
-        if "globals()" in self.listed and not has_prefix:
+        if "globals()" in self.listed and not any(map(_keeps_prefix, ast.walk(self._tree))):
             yield "goes through globals(), but donors get only those that it names. Pass a dict"
         if self.has_native_long:
             yield "uses the format l or L, which has 4 bytes on donors. For 8, use q or Q"

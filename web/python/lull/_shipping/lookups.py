@@ -14,8 +14,7 @@ from lull._shipping.parts import parts_of
 from lull._values.instances import has_type
 
 _LOOKUPS = {"getattr", "hasattr", "attrgetter", "methodcaller", "vars", "__dict__", "format"}
-is_prefix = re.compile(r"\w*[^_]_").fullmatch
-_CASES = ("upper", "lower", "title", "capitalize")
+_RESPELLINGS = ("strip", "upper", "lower", "title", "capitalize")
 
 
 class Lookups:
@@ -56,13 +55,16 @@ class Lookups:
         return bool(found and all(one.isdigit() or one in self.strings for one in found.groups()))
 
     def _parts_in(self, value: object) -> dict[str, None]:
-        texts, cases = set(_strings_in(value)), self.words.intersection(_CASES)
+        texts = set(_strings_in(value))
         parts = [text for text in texts if len(text) < 100]
         if self.evaluates:
             parts += re.findall(r"\w+", " ".join(texts))
         elif self.words & {"attrgetter", "format", "split"}:
             parts += re.findall(r"\b\w+(?=\.\w)|(?<=\.)\w+", " ".join(texts))
-        return dict.fromkeys([*parts, *(getattr(one, case)() for case in cases for one in parts)])
+        # The code may apply several of them, as in `name.strip().upper()`.
+        for method in filter(self.words.__contains__, _RESPELLINGS):
+            parts += {getattr(one, method)() for one in parts}.difference(parts)
+        return dict.fromkeys(parts)
 
 
 def builds_text(node: Any) -> bool:

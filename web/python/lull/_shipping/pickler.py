@@ -38,7 +38,6 @@ from lull._shipping.computed_imports import ComputedImports
 from lull._shipping.definition import parse_definition, parse_if_valid
 from lull._shipping.loader import CLIENT_CLASSES
 from lull._shipping.local_limits import LocalLimits
-from lull._shipping.lookups import is_prefix
 from lull._shipping.namespaces import Namespaces, unnamed_message
 from lull._shipping.ordering import DEFINITION_TYPES, LoadOrder, Variable
 from lull._shipping.parts import walk_parts
@@ -472,7 +471,7 @@ class JobPickler(pickle.Pickler):
         steps += found.release([*filter(lookups.may_build, found.withheld)])
         # Code that goes through `globals()` usually picks names by their start.
         picks = "startswith" in lookups.words or lookups.evaluates
-        starts = tuple(filter(is_prefix, lookups.names)) if picks else ()
+        starts = tuple(one for one in lookups.names if picks and re.fullmatch(r"\w*[^_]_", one))
         for scope in found.dynamic.values():
             names = [name for name in scope if not found.is_bound(scope, name)]
             steps += found.bind(
