@@ -172,6 +172,11 @@ class Base:
     def texts(cls): return [one for one in vars(cls).values() if one == "b"]
 class C(Base): BETA = 'b'
 fn = lambda x: C.texts()""",
+    "an instance that lists its class": """
+class C:
+    BETA = 'b'
+    def texts(self): return 'b' in [v for v in type(self).__dict__.values() if type(v) is str]
+fn = lambda x: C().texts()""",
 }
 
 
@@ -223,6 +228,14 @@ def test_a_name_that_cannot_be_foreseen_never_gets_the_default(network, script):
     with pytest.raises(lull.ItemError, match=r'Write config\.KEY or "KEY" in the function'):
         lull.map(main.fn, ["YEK"])
     assert lull.map(main.fixed, ["YEK"]) == [2]
+
+
+def test_a_global_that_cannot_be_foreseen_never_gets_the_default(network, script):
+    main = script("KEY = 'SECRET-global'\ndef fn(x): return globals().get(x[::-1], '') + 'a'")
+    with pytest.raises(lull.ItemError, match="KEY was not sent to donors"):
+        lull.map(main.fn, ["YEK"])
+    assert lull.map(main.fn, ["absent"]) == ["a"]
+    assert "SECRET" not in " ".join(marks_in(network.jobs))
 
 
 def test_a_module_that_cannot_be_foreseen_never_seems_absent(network, script):

@@ -103,7 +103,8 @@ def unnamed_data(cls: type, is_own: Callable[[str], bool]) -> list[str]:
         for _, code in walk_parts(member) if has_type(member, METHOD_TYPES) else ():
             if type(code) is types.FunctionType:
                 names = {name for one in nested_code(code.__code__) for name in one.co_names}
-                lists_class = type(member) is classmethod and names & {"vars", "__dict__"}
+                has_class = type(member) is classmethod or names & {"type", "__class__"}
+                lists_class = has_class and names & {"vars", "__dict__"}
                 used |= {"dir"} if lists_class else names
                 break
     # A library may read any attribute of its subclasses.

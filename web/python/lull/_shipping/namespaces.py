@@ -83,7 +83,7 @@ class Namespaces:
         self._named = named
         self._namespaces: dict[int, Step] = {}
         self._modules: dict[int, Step] = {}
-        self._bound: set[tuple[int, str]] = set()
+        self._bound, self._marked = set[tuple[int, str]](), set[tuple[int, str]]()
 
     def is_own(self, module: str | None) -> bool:
         """Whether a module is the user's own code rather than a library.
@@ -172,10 +172,17 @@ class Namespaces:
             is_needed = name in ("__all__", "__getattr__") or type(scope[name]) in _FLAG_TYPES
             if is_needed or not self.withholds(name, functools.partial(send, name)):
                 steps += send(name)
-            elif not (name.endswith("__") or self.is_bound(scope, name)):
-                message = unnamed_message(module.__name__, name)
-                steps.append(Step("withhold_global", self.namespace(scope), name, message))
+            else:
+                steps += self.mark_unsent(scope, name)
         return steps
+
+    def mark_unsent(self, scope: dict[str, Any], name: str) -> list[Any]:
+        """Returns instructions for a placeholder, so that the variable does not seem absent."""
+        if name.endswith("__") or self.is_bound(scope, name) or (id(scope), name) in self._marked:
+            return []
+        self._marked.add((id(scope), name))
+        message = unnamed_message(str(scope.get("__name__")), name)
+        return [Step("withhold_global", self.namespace(scope), name, message)]
 
     def withholds(self, name: str, send: Callable[[], list[Any]]) -> bool:
         """Whether a variable stays on this machine for now. Once it is named, `send` is called."""

@@ -473,11 +473,11 @@ class JobPickler(pickle.Pickler):
         picks = "startswith" in lookups.words or lookups.evaluates
         starts = tuple(one for one in lookups.names if picks and re.fullmatch(r"\w*[^_]_", one))
         for scope in found.dynamic.values():
-            names = [name for name in scope if not found.is_bound(scope, name)]
-            steps += found.bind(
-                scope,
-                [name for name in names if lookups.may_build(name) or name.startswith(starts)],
-            )
+            for name in [name for name in scope if not found.is_bound(scope, name)]:
+                if lookups.may_build(name) or name.startswith(starts):
+                    steps += found.bind(scope, [name])
+                elif found.is_for_donors:
+                    steps += found.mark_unsent(scope, name)
         sources = functools.partial(script_sources, self.file_aliases, found.is_own)
         for path, file in self._computed_imports.new_files(sources, found.own_modules):
             steps += found.offer(path, file)
