@@ -84,15 +84,16 @@ test('a donor fetches only the files that are opened @soak', async ({ cluster, s
   rmSync(local('data'), { recursive: true });
 });
 
-/** An item that had to start again would log twice. */
+/** An item that had to start again would log twice. Only a library's durations are virtual. */
 const pythonJob = (keyword: string) => `
-import random, time, helper
+import logging, random, time, helper
+now = lambda: logging.makeLogRecord({}).created
 ${keyword} run(n, task):
     print("opening")
     time.sleep(0)
-    began = time.time_ns()
+    began = now()
     text = open(f"data/{n}").read().strip()
-    return [text + helper.unit, time.time_ns() - began, random.random()]`;
+    return [text + helper.unit, now() - began, random.random()]`;
 
 test('Python waits for a packed file, and its virtual clock does not notice', async ({
   cluster,
