@@ -15,13 +15,7 @@ import { reportsMax, type Grant } from '../../protocol/contracts/shards.ts';
 import type { Shard } from '../../protocol/jobs/shard.ts';
 import { assumeWilling, takeCensus, type WorkerCensus } from './worker-census.ts';
 import { ShardDeliverer, type CallHome } from './shard-delivery.ts';
-import {
-  isRunning,
-  mayServe,
-  remoteTimeoutMs,
-  retryLater,
-  type ShardsContext,
-} from './shards-context.ts';
+import { isRunning, remoteTimeoutMs, retryLater, type ShardsContext } from './shards-context.ts';
 import { needsShard, shardLatencyMs } from './planner.ts';
 import { callHome } from './call-home.ts';
 
@@ -282,9 +276,7 @@ export class ShardSession {
   }
 
   async #releaseStuck(summary: JobSummary, shards: readonly ShardStatus[]): Promise<void> {
-    const isCutOff = this.#now - this.#repliedAt > abandonAfterMs && this.#failures > 10;
-    // An agent is out of traffic only if its whole group is, which can then deliver nothing.
-    if (isCutOff || !mayServe(this.host, summary))
+    if (this.#now - this.#repliedAt > abandonAfterMs && this.#failures > 10)
       return this.#publish(shards.map(({ shard }) => ({ ...shard, open: [] })));
     const unloadable = shards.find((shard) => shard.unloadable !== '')?.unloadable;
     const isStalled =
