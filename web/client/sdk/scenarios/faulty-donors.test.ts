@@ -149,12 +149,17 @@ test.each([1, 3])(
   },
 );
 
-test('a donor allows more time for loading after a time-out', async () => {
+test.each([1, 3])('%i slow donors allow more time before the job fails', async (donors) => {
   const net = await groupOf('allows more', 0);
-  const sandbox = scriptedSandbox(net.clock, (index) => ({ ms: 100, value: 3 * index }), {
-    load: ({ loadTimeouts }) => (loadTimeouts === undefined ? 'time-out' : 'ready'),
-  });
-  await addDonors(net, 1, { sandbox });
+  await net.kill(net.tabs);
+  await net.join('submitter', false, loading(net, 4_000, 'time-out'));
+  for (let n = 0; n < donors; n++) {
+    const sandbox = scriptedSandbox(net.clock, (index) => ({ ms: 100, value: 3 * index }), {
+      loadMs: 4_000,
+      load: ({ loadTimeouts = 0 }) => (loadTimeouts < 2 ? 'time-out' : 'ready'),
+    });
+    await addDonors(net, 1, { sandbox });
+  }
   expect(await net.settle((await net.map(4)).values())).toEqual(tripled(4));
 });
 
@@ -162,9 +167,9 @@ test.each([1, 3])('code that none of %i donors loads in time fails the job', asy
   const net = await groupOf('never loads', 0);
   await net.kill(net.tabs);
   await net.join('submitter', false, loading(net, 4_000, 'time-out'));
-  for (let n = 0; n < donors; n++) await addDonors(net, 1, loading(net, 4_000, 'time-out'));
+  for (let n = 0; n < donors; n++) await addDonors(net, 1, loading(net, 16_000, 'time-out'));
   const job = await net.map(20);
-  expect(await net.settle(job.done, 60_000)).toBe('failed');
+  expect(await net.settle(job.done, 120_000)).toBe('failed');
   expect(job.reason).toContain('The code cannot be loaded');
 });
 

@@ -66,6 +66,9 @@ interface ActiveRun {
   flushedAt: PartTiming;
 }
 
+/** The time limit for loading doubles after each time-out. A shorter load than this proves little. */
+const conclusiveLoadMs = 15_000;
+
 const wantedOf = ({ skipped }: ClaimedPart, blobs: ResultBlobs): ResultBlobs =>
   blobs.filter(({ range }) => subtract([range], skipped).length > 0);
 
@@ -269,12 +272,14 @@ export class PartRunner {
 
   /**
    * A slow machine is not broken code, and may only be busy for now. So it tries again later, and
-   * reports the time-out only if the code has never run and no other donor could run it.
+   * reports the time-out only if the code has had ample time, has never run, and no other donor
+   * could run it.
    */
   async #onLoadTimeout(job: JobId, message: string, tookMs: number): Promise<void> {
     // Comes first, so that of two donors that time out together, one sees that the other has.
     this.deps.backoff.backOff(job, 'unloadable', message, 2 * tookMs, unloadableBackoffMs);
     this.deps.parts.returnUnstarted(this.deps.parts.ofJob(job), 'load-timeout');
+    if (tookMs < conclusiveLoadMs) return;
     if ((this.deps.view.jobs.get(job)?.committed ?? 0) > 0 || this.deps.receipts.hasItemsOf(job))
       return;
     const able = await findAbleDonors(this.context, this.deps.view.members, job);
