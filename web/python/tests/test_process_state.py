@@ -24,6 +24,17 @@ def test_each_interpreter_has_its_own_process_id(network, script, capsys):
         lull.map(fn, range(2), seed=1)
 
 
+def test_a_repeatable_call_may_print_or_log_its_process_id(network, script):
+    main = script("""
+        import logging, os
+        def fn(n):
+            print(f"worker {os.getpid()} has {n}")
+            logging.info("worker %d", os.getpid())
+            return n
+    """)
+    assert lull.map(main.fn, range(2), seed=1) == [0, 1]
+
+
 @pytest.mark.parametrize("options", [{}, {"strict": False}])
 def test_only_the_users_code_gets_the_wide_maxsize(network, script, options):
     main = script("""

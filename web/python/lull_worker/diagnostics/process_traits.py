@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import itertools
+import linecache
 import os
 import re
 import sys
@@ -23,6 +24,7 @@ _PROCESS_ID_NOTICE = (
     "Lull: in a seeded or checked job, os.getpid() is the same on all donors. "
     "For seeds and names, use uuid.uuid4()."
 )
+_MESSAGE_STATEMENT = re.compile(r"\s*(print|[\w.]*(?i:log)\w*\.(debug|info|warning|error))\([^;]*")
 _ENVIRON_DIFFERENCE = "A call lists the environment, which donors do not have. Pass its values."
 _ENVIRON_READERS = ("os", "collections.abc", "posixpath", "ntpath", "pathlib", "getpass")
 # These choose how many threads or which device computes a result, not the result.
@@ -145,12 +147,17 @@ def assign_process_id() -> None:
     _process_id = 2 + hash(f"{time.time_ns()} {time.monotonic_ns()}") % (_PROCESS_ID_MAX - 2)
 
 
+def _is_writing_message(frame: FrameType) -> bool:
+    line = linecache.getline(frame.f_code.co_filename, frame.f_lineno)
+    return bool(_MESSAGE_STATEMENT.fullmatch(line))
+
+
 def _replace_getpid(is_repeatable: bool) -> None:
     if not is_repeatable:
         assign_process_id()
 
     def getpid() -> int:
-        if is_repeatable and is_called_by_user():
+        if is_repeatable and is_called_by_user() and not _is_writing_message(sys._getframe(1)):
             log_difference(_PROCESS_ID_NOTICE)
         return _process_id
 
