@@ -591,3 +591,29 @@ def test_updates_that_end_with_the_item_get_no_warning(network, script):
                 memo[1] = 2
     """)
     lull.submit(main.Model(), [[1]])
+
+
+def test_a_call_may_pickle_objects_whose_class_its_module_does_not_name(network, script):
+    main = script(
+        """
+        import pickle
+        from models import Point
+        class Own: size = 2
+        def fn(x): return pickle.loads(pickle.dumps((Point(1).x, Point(2), x)))[2].size
+        """,
+        {"models.py": "import dataclasses\n@dataclasses.dataclass\nclass Point: x: int"},
+    )
+    assert_like_loop(main.fn, [main.Own()])
+
+
+def test_a_pool_sees_the_redefinition_of_a_class_that_came_with_an_argument(open_gateway, script):
+    main = script("""
+        class Own: size = 1
+        class Other: size = 2
+        def size_of(x): return x.size
+        def make(): return lambda: Own.size
+    """)
+    with lull.Pool() as pool:
+        assert pool.apply(main.size_of, [main.Own()]) == 1
+        main.Own = main.Other
+        assert pool.apply(main.make()) == 2

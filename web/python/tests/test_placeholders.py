@@ -70,6 +70,19 @@ def test_no_part_of_a_connection_is_sent():
     assert b"clients[0] was not sent" in data and b"hunter2" not in data
 
 
+def test_donors_get_new_locks_for_a_module_that_is_not_shared(network, script):
+    module = """
+        import threading
+        lock = threading.Lock()
+        class Table:
+            def __init__(self): self.lock, self.scale = threading.RLock(), 3
+        table, alias = Table(), lock
+        def fn(x):
+            with lock, table.lock, table.lock: return x * table.scale, alias.locked()
+    """
+    assert_like_loop(script("import m", {"m.py": module}).m.fn, [1, 2])
+
+
 def test_a_module_recreates_only_the_parts_that_its_import_made(network, script):
     module = """
         import ctypes, threading

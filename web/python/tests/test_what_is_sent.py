@@ -24,7 +24,7 @@ FILES = {
         def connect(): return "SECRET-other-function"
     """,
     "passed.py": "GAMMA, TOKEN = 'CHOSEN-attribute', 'SECRET-passed-module'",
-    "store.py": "import threading\nlock, TOKEN = threading.Lock(), 'SECRET-source'",
+    "store.py": "import threading\nlock, TOKEN = threading.Condition(), 'SECRET-source'",
     "plugins/__init__.py": """
         import importlib
         def load(name): return importlib.import_module(f".{name}", __name__).NAME

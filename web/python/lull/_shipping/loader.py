@@ -237,6 +237,9 @@ class Loader(ClassLoader, ViewLoader):
 
     # What cannot be sent
 
+    def lock(self, kind: str) -> Any:
+        return self.library_attribute("threading", kind)()
+
     def placeholder(self, message: str, is_callable: bool) -> Any:
         """Returns a stand-in for a value that could not be sent, such as an open socket."""
         # On donors, a subclass's stand-in detects any use. A simple one is enough here, because

@@ -49,6 +49,7 @@ from lull._shipping.sorted_sets import SortedSets
 from lull._shipping.source import find_definition, script_sources
 from lull._shipping.steps import Lazy, Step, _lull_step
 from lull._shipping.unsendable import (
+    LOCKS,
     TrialPickler,
     default_reduction,
     needs_processes,
@@ -511,6 +512,10 @@ class JobPickler(pickle.Pickler):
         for member in cls.__members__.values() if issubclass(cls, enum.Enum) else ():
             steps += self._assign(member, member_attributes(member))
         steps += self._assign(cls, data)
+        # Pickle finds an object's class in its module, even if no code names it there. A stable
+        # job goes without this, since its digest identifies the saved results of earlier releases.
+        if self._is_shared and not self.is_stable and (home := _own_variable(cls).module):
+            steps += self.namespaces.bind(vars(sys.modules[home]), [cls.__name__])
         for step in registration_steps(cls):
             steps.append(self.order.defer(None, step))
         return steps
@@ -568,6 +573,8 @@ class JobPickler(pickle.Pickler):
         elif is_certain_to_be_used:
             # A placeholder would only postpone the failure.
             raise error
+        elif type(value) in LOCKS and self._is_rerunnable(holder.module):
+            step = Step("lock", LOCKS[type(value)])
         elif is_recreatable and self._is_rerunnable(holder.module):
             file = os.path.basename(vars(sys.modules[holder.module or ""]).get("__file__") or "")
             advice = f" Or add {file} to shared=, and donors run it to create the value."

@@ -6,6 +6,7 @@ import copyreg
 import functools
 import inspect
 import pickle
+import threading
 import types
 from typing import Any, Callable
 
@@ -18,6 +19,8 @@ from lull._values.registry import UnsupportedValue, with_article
 from lull._values.result_pickles import PICKLE_PROTOCOL, UNSTABLE_PICKLES
 
 CONTAINER_MODULES = ("argparse", "builtins", "collections", "functools", "types")
+LOCKS = {type(threading.Lock()): "Lock", type(threading.RLock()): "RLock"}
+"""These guard only the threads of one process, so a new lock serves a donor equally well."""
 _SHARED_STATE = {
     "multiprocessing.connection": "a pipe",
     "multiprocessing.managers": "a manager's object",
