@@ -23,7 +23,7 @@ export interface PartLoad extends RecordView {
   readonly ageMs: number;
   /** How long its owner has had it, and has delivered nothing of the job at the usual speed. */
   readonly stalledMs: number;
-  /** How many other parts with some of its items have been queued since its owner took it. */
+  /** How many other parts with its first undecided item have been queued since its owner took it. */
   readonly copies: number;
   /** A late part still counts as queued. An overdue or a lost one does not (rule 7). */
   readonly status: 'on-time' | 'late' | 'overdue' | 'lost';

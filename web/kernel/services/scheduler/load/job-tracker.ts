@@ -46,7 +46,7 @@ export class JobTracker {
     const { undecided, partItemsMin, itemMsMax } = survey;
     const records = survey.records.filter(({ range }) => !wasSplit(range, undecided));
     const aging = group.workers > 0 ? records : [];
-    this.#updateTenures(aging, now);
+    this.#updateTenures(aging, undecided, now);
     this.#updateStarts(aging, group, now);
     const parts = judgeParts(
       records.map((view) => {
@@ -73,7 +73,11 @@ export class JobTracker {
     return Math.min(this.#starts.get(view.record)?.at ?? now, ownerSince ?? now);
   }
 
-  #updateTenures(records: readonly RecordView[], now: number): void {
+  #updateTenures(
+    records: readonly RecordView[],
+    undecided: JobLoad['undecided'],
+    now: number,
+  ): void {
     const added = records.filter(({ record }) => !this.#starts.has(record));
     this.#tenures = new Map(
       records.flatMap(({ record, owner, range, run }): [RecordId, Tenure][] => {
@@ -82,7 +86,10 @@ export class JobTracker {
         if (tenure?.owner !== owner) return [[record, { owner, stalledSince: now, copies: 0 }]];
         // The announcement of a run ends the copies that have not started.
         if (run !== undefined && this.#starts.get(record)?.hasRun === false) tenure.copies = 0;
-        tenure.copies += added.filter((other) => overlap(other.range, range)).length;
+        // The later items of a part may be given to others, which does not help with its first.
+        const open = undecided.find((one) => overlap(one.range, range))?.range ?? range;
+        const first = Math.max(open[0], range[0]);
+        tenure.copies += added.filter((other) => overlap(other.range, [first, first + 1])).length;
         return [[record, tenure]];
       }),
     );
