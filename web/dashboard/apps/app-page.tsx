@@ -66,6 +66,8 @@ export function AppPage({ id }: { id: string }) {
 function AppLookup({ app }: { app: App }) {
   const { network } = useDeps().profile;
   const { error } = usePolled(app.find, pollEveryMs);
+  const staysOffline = useSnapshot(({ relay }) => relay?.isCutOff === true);
+  if (staysOffline) return <Heading>Connect to see this app</Heading>;
   if (error === '') return <AppPlaceholder heading="Looking for this app" />;
   return (
     <AppPlaceholder

@@ -210,9 +210,22 @@ test('on a site without a relay, a visitor is told why nobody is here, and can c
     relay: { offered: false, only: false, isVisitor: true, isCutOff: true },
   });
   await page.shows('This site has no relay, so this tab sees no other machines');
+  await page.shows('Connect to see who is here');
   await page.click('Show my address and connect');
   expect(takePart).toHaveBeenCalledOnce();
 });
+
+test.each(['job', 'app'])(
+  'a visitor who is not connected is not told that the %s is missing',
+  async (kind) => {
+    const net = await TestNetwork.open('no relay', { groups: 1, size: 1, viewers: 0 });
+    const page = openPage(net, net.tabs[0]!, `/${kind}s/${'a'.repeat(64)}`);
+    pageSnapshots().setState({
+      relay: { offered: false, only: false, isVisitor: true, isCutOff: true },
+    });
+    await page.shows(`Connect to see this ${kind}`);
+  },
+);
 
 test('a donor in Safari is told to keep the window visible', async () => {
   const net = await TestNetwork.open('safari', { groups: 1, size: 1, viewers: 0 });

@@ -46,6 +46,9 @@ import { hasLocalWork } from '../../kernel/lib/jobs/item-counts.ts';
 
 export function JobPage({ id }: { id: string }) {
   const found = useJob(id);
+  const staysOffline = useSnapshot(({ relay }) => relay?.isCutOff === true);
+  if (staysOffline && found.kind !== 'found')
+    return <Heading title="Job">Connect to see this job</Heading>;
   switch (found.kind) {
     case 'looking':
       return (

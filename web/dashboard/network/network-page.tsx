@@ -20,6 +20,7 @@ export function NetworkPage() {
   useStayOnline();
   const own = useSnapshot((snapshot) => snapshot.group?.group);
   const isAlone = useSnapshot((snapshot) => snapshot.group?.members.length === 1);
+  const staysOffline = useSnapshot(({ relay }) => relay?.isCutOff === true);
   const [opened, open] = useState<GroupId | null>(null);
   const { value: roster, error } = useRoster(opened);
   const [selected, select] = useState<string | null>(null);
@@ -28,6 +29,8 @@ export function NetworkPage() {
     document.querySelector('.peer-card')?.scrollIntoView({ block: 'nearest' });
   }, []);
   const ways = usePolled(useDeps().network.ways, 3_000).value ?? emptyConnectivity;
+  // The shell's notice says why, and offers to connect.
+  if (staysOffline) return <Heading title="Network">Connect to see who is here</Heading>;
   if (own === undefined || roster === null) {
     return (
       <>

@@ -43,6 +43,10 @@ test('among strangers the check is preselected, with its price, and can be turne
   pageSnapshots().setState({ hasStrangers: true });
   await page.holds({ 'Check the results': true, Method: 'adaptive' });
   await page.shows(/two donors compute it/);
+  pageSnapshots().setState({
+    relay: { offered: false, only: false, isVisitor: true, isCutOff: true },
+  });
+  await page.shows('cannot tell who is online');
   await page.click('Keep open', 'checkbox');
   await page.holds({ Method: '2' });
   await page.toggle('Check the results');

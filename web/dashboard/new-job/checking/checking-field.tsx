@@ -78,9 +78,12 @@ function CheckingCost({
     // A kernel that fails to start is reported elsewhere on the page.
     lull.ready.then(() => trials.trusted()).then(setTrusted, () => undefined);
   }, [lull, trials]);
-  const members = useSnapshot(joinedMembers) ?? [];
+  const members = useSnapshot(joinedMembers);
+  const staysOffline = useSnapshot(({ relay }) => relay?.isCutOff === true);
+  if ((!members || staysOffline) && redundancyOf(draft) !== 'audited')
+    return 'Donors must agree on each result, so items are computed more than once. This tab is not connected yet, and cannot tell who is online.';
   const donors = new Set<string>(
-    members
+    (members ?? [])
       .filter(({ offer }) => offer !== null && offer.state !== 'off')
       .map(({ identity }) => identity),
   );
