@@ -124,6 +124,14 @@ test("a donor drops one user's data, which repair does not bring back", async ()
   await showsRows(page, 'Stored for others', [[other.lull.self.name, '1', '3 B']]);
 });
 
+test("the results of one's own job do not count as stored for others", async () => {
+  const net = await TestNetwork.open('own results', { groups: 1, size: 3 });
+  await net.map(6);
+  await net.clock.advance(60_000);
+  const page = openPage(net, net.tabs[0]!, '/data');
+  await page.shows('This tab stores nothing for others while it is not donating.');
+});
+
 test('files are listed ten to a page, the last to expire first, and apart from job code', async () => {
   const net = await TestNetwork.open('pages', { groups: 1, size: 1 });
   for (let n = 0; n < 11; n++) {

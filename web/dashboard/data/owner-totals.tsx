@@ -16,7 +16,7 @@ export function OwnerTotals({
 }: {
   sums: readonly OwnerSum[];
   heading: string;
-  /** The control at the end of another user's row. */
+  /** The control at the end of each row. */
   actionFor?: (sum: OwnerSum) => ReactNode;
 }) {
   const self = useSnapshot((snapshot) => snapshot.self?.identity);
@@ -46,7 +46,7 @@ export function OwnerTotals({
                   <span className="waits">{plural(sum.short, 'lacks a copy', 'lack a copy')}</span>
                 )}
               </td>
-              {actionFor && <td className="num">{sum.by === self ? null : actionFor(sum)}</td>}
+              {actionFor && <td className="num">{actionFor(sum)}</td>}
             </tr>
           ))}
         </tbody>

@@ -21,11 +21,16 @@ export function StoredForOthers() {
   const store = useStoreKind();
   const [drops, setDrops] = useState(0);
   const { value, error } = useStoredObjects('kept', drops);
+  const self = useSnapshot((snapshot) => snapshot.self?.identity);
+  // Donors sign the results of this user's jobs, but those are not stored for others.
   const sums = useMemo(
     () =>
-      sumByOwner(value?.objects.map((object) => ({ ...object, by: ownerOfObject(object) })) ?? []),
-    [value],
+      sumByOwner(
+        value?.objects.map((object) => ({ ...object, by: ownerOfObject(object) })) ?? [],
+      ).filter(({ by }) => by !== self),
+    [value, self],
   );
+  const objects = sums.reduce((total, sum) => total + sum.objects, 0);
   const heldHereBytes = sums.reduce((total, sum) => total + sum.heldHereBytes, 0);
   return (
     <section className="card stack" aria-label="Stored for others">
@@ -33,7 +38,7 @@ export function StoredForOthers() {
         <h2>Stored for others</h2>
         {value === null || sums.length === 0 ? null : (
           <span className="sm mute">
-            {formatStoredSummary(value.objects.length, value.more, sums.length, heldHereBytes)}
+            {formatStoredSummary(objects, value.more, sums.length, heldHereBytes)}
           </span>
         )}
       </div>
