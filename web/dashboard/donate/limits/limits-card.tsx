@@ -56,6 +56,8 @@ export function LimitsCard({ resources }: { resources: ResourceState }) {
     return `${usable} of ${coresOfMachine}${cause}`;
   };
   const size = (mebibytes: number) => bytes(mebibytes * mebibyte);
+  // The day's traffic is rounded down to whole mebibytes.
+  const used = (mebibytes: number) => (mebibytes === 0 ? `under ${size(1)}` : size(mebibytes));
   return (
     <section className="card limits" aria-label="Limits">
       <Slider
@@ -129,14 +131,14 @@ export function LimitsCard({ resources }: { resources: ResourceState }) {
             'Upload per day',
             trafficSteps,
             limits.uploadMiBPerDay,
-            (step) => `${size(step)}, ${size(today.uploadMiB)} sent today`,
+            (step) => `${size(step)}, ${used(today.uploadMiB)} sent today`,
             (uploadMiBPerDay) => change({ uploadMiBPerDay }),
           )}
           {stepped(
             'Download per day',
             trafficSteps,
             limits.downloadMiBPerDay,
-            (step) => `${size(step)}, ${size(today.downloadMiB)} fetched today`,
+            (step) => `${size(step)}, ${used(today.downloadMiB)} fetched today`,
             (downloadMiBPerDay) => change({ downloadMiBPerDay }),
           )}
           <p className="mute sm">
