@@ -47,7 +47,10 @@ test('by default, only invited callers may call, until their access is revoked',
   const [plain, invited] = [guest.lull.app(app.id), guest.lull.app(app.id, { credential })];
   const [refused, answered] = await done(Promise.allSettled([plain.call('a'), invited.call('b')]));
   expect(refused).toMatchObject({
-    reason: { code: 'refused', message: expect.stringMatching(/Ask the owner for a credential/) },
+    reason: {
+      code: 'refused',
+      message: expect.stringMatching(/^The call was refused: .* Ask the owner for a credential/),
+    },
   });
   expect(answered).toMatchObject({ value: 1 });
   await done(app.revoke('guest'));

@@ -93,7 +93,11 @@ export function createApps(host: KernelHost, preflight: Preflight): Apps {
         buffers: [data],
         ...longTimeout,
       });
-      const { body, buffers } = valueOf(reply, 'The app did not respond');
+      const isRefused = !reply.ok && reply.fault.code === 'refused';
+      const { body, buffers } = valueOf(
+        reply,
+        isRefused ? 'The call was refused' : 'The app did not respond',
+      );
       const response = decodeValue(buffers[body.data]!);
       if (!body.ok) throw new LullError('refused', String(response));
       return response;
