@@ -131,6 +131,7 @@ export class RunningNetwork {
     });
     return Object.assign(net as typeof net & ModuleMethods, handover, {
       embedded: false,
+      hasStrangers: false,
       closed: closed.promise,
       pythonVersions: async () => [],
       pythonPackages: async () => [],
