@@ -32,6 +32,7 @@ export const formats = new Map([
   [22, '4dfaa173'],
   [23, '2f3301a6'],
   [24, 'f4344fc6'],
+  [25, '709ba33d'],
 ]);
 
 /** The first format that has each of these. */
@@ -63,6 +64,7 @@ export const since = {
   valueGraphs: 24,
   localSettings: 24,
   fileDates: 24,
+  thirdVotingRules: 25,
 } as const;
 
 /** Longer than one segment. */

@@ -71,10 +71,11 @@ export async function interruptJobs(
       await job.evaluate((it) => it.setLayers([{ kind: 'deny', path: '/gate' }]));
     await job.evaluate((it) => it.append([2]));
     await isUnderWay();
-    await page.evaluate(() => globalThis.lull.donate(false));
+    // This waits for a periodic checkpoint, because a stop does not always save one.
     await expect
       .poll(() => job.evaluate(async (it) => (await it.standing()).journeys), { timeout: 60_000 })
       .toHaveLength(1);
+    await page.evaluate(() => globalThis.lull.donate(false));
     await job.evaluate((it) => it.pause());
     await donate(page);
     return id;

@@ -265,6 +265,16 @@ async function finishJobs(page: Page): Promise<Record<string, JobContents>> {
       seed: 1,
     });
     if (has('roster')) await learnName(page, far);
+    if (has('thirdVotingRules')) {
+      const second = await openDonor();
+      await run({
+        name: 'Checked',
+        code: 'export default (n) => Math.sin(n) * Math.random();',
+        inputs: { range: [0, 3] },
+        redundancy: 2,
+      });
+      await second.close();
+    }
     await far.close();
     await donate(page);
   }
