@@ -65,7 +65,7 @@ const toConsole: Platform['report'] = (level, message, detail) => {
   write(message, detail ?? '');
 };
 
-/** For a tab that nobody could reach, so that no member keeps dialling it. */
+/** This serves a tab that nobody could reach, so that no member keeps dialling it. */
 const noDirectory: Directory = {
   start: (_join, listener) => listener.state('down', 'This site has no relay for visitors.'),
   stop: () => undefined,

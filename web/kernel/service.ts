@@ -29,7 +29,7 @@ export class WithBuffers<T> {
   constructor(
     readonly body: T,
     readonly buffers: readonly Uint8Array[],
-    /** As in `AskOptions`. */
+    /** `AskOptions` explains this field. */
     readonly options: { readonly isForOthers?: boolean } = {},
   ) {}
 }

@@ -64,7 +64,7 @@ export interface Site {
   readonly relay: boolean;
   /** Whether donors get engines from each other, to spare the site's uplink. */
   readonly sharesEngines: boolean;
-  /** Of the key of a private site. */
+  /** This is derived from the key of a private site. */
   readonly invite: KeyFingerprint | null;
   /** Whether it admits only the network of that key. */
   readonly isPrivate: boolean;

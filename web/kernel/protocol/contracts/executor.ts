@@ -154,7 +154,7 @@ const runOutcomeSchema = v.strictObject({
   timedOut: v.optional(v.literal(true)),
   /** With 'stopped': it had as many results, or crashes, as one run may have. */
   reachedLimit: v.optional(v.literal(true)),
-  /** With 'no-allowance': the size of those files. */
+  /** A run that ends with 'no-allowance' gives the size of the files that it lacks. */
   downloadBytes: v.optional(amount),
   /** How long it occupied a worker, regardless of the outcome. Pauses do not count. */
   workerMs: amount,

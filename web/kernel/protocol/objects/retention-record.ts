@@ -55,7 +55,7 @@ export const retentionRecordSchema = v.strictObject({
   subject: subjectSchema,
   /** Lets a reader who has only the id learn what became of the job. It authorises nothing. */
   job: v.optional(jobIdSchema),
-  /** Those of the job or file. The retention record is kept until no store can have either. */
+  /** The job or file has this expiry. The record is kept until no store can have either. */
   expires: amount,
   softExpiry: softExpirySchema,
   /** By the owner's clock. Of two retention records in one state, the later one counts. */
