@@ -31,6 +31,8 @@ const draftSchema = v.strictObject({
     v.strictObject(byRuntime((runtime) => v.optional(code, emptyDraft.code[runtime]))),
     {},
   ),
+  modules: v.optional(v.array(v.strictObject({ path: text(1_000), text: code })), []),
+  entryPath: v.optional(text(1_000), ''),
   files: v.optional(v.array(fileSchema), []),
   reduce: v.optional(code, ''),
   args: v.optional(text(1_000_000), ''),
@@ -58,7 +60,8 @@ export function draftToText(draft: Draft, whole = false): string {
       key === '' ? args === '' : args.includes(key),
     ),
   );
-  const edited = Object.entries({ ...draft, storedArgs }).filter(
+  const unusedModules = whole || runtime === 'js' ? {} : { modules: [], entryPath: '' };
+  const edited = Object.entries({ ...draft, storedArgs, ...unusedModules }).filter(
     ([key, value]) =>
       Object.hasOwn(draftSchema.entries, key) &&
       !['code', 'files', 'checking'].includes(key) &&

@@ -129,7 +129,7 @@ export const draftStore = {
  */
 const fieldGroups: readonly (readonly (keyof Draft)[])[] = [
   Object.keys(emptyInput) as (keyof Draft)[],
-  ['runtime', 'code', 'files'],
+  ['runtime', 'code', 'modules', 'entryPath', 'files'],
 ];
 
 /** `draft`, with the edits from `before` to `now` applied. */

@@ -27,6 +27,12 @@ import { parsedTableOf } from './parse-table.ts';
 import { parseJsonField } from './parse-json-field.ts';
 import { editors, reduceEditorOf, runtimeForms } from './runtime-forms.ts';
 
+export interface ModuleFile {
+  /** Includes any folders: 'lib/stats.js'. */
+  readonly path: string;
+  readonly text: string;
+}
+
 export interface Draft extends InputDraft, OptionDraft {
   readonly name: string;
   /** The description and link shown to donors; '' if omitted. */
@@ -35,6 +41,10 @@ export interface Draft extends InputDraft, OptionDraft {
   readonly runtime: Runtime;
   /** One text per runtime (a module, Python, a command line), so that switching loses nothing. */
   readonly code: Readonly<Record<Runtime, string>>;
+  /** The files that the JavaScript code imports, as they were written. */
+  readonly modules: readonly ModuleFile[];
+  /** The path of the JavaScript code among `modules`; '' if there are none. */
+  readonly entryPath: string;
   /** Includes the files of the other runtimes. */
   readonly files: readonly DraftFile[];
   readonly args: string;
@@ -66,6 +76,8 @@ export const emptyDraft: Draft = {
   purposeLink: '',
   runtime: defaultRuntime,
   code: byRuntime((runtime) => runtimeForms[runtime].template),
+  modules: [],
+  entryPath: '',
   files: [],
   args: '',
   storedArgs: {},
