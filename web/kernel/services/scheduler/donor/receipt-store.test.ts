@@ -62,8 +62,22 @@ test('stores the receipts that are pending when the service stops, and those of 
 test('a run that ends while the receipts load adds to the stored receipt of its job', async () => {
   const storage = memoryStorage(seededRandom('receipts'));
   await storage.write([{ table: 'meta', key: receiptsKey, value: [receipt(1, 2, 10)] }]);
-  const store = new ReceiptStore(new Scope(new VirtualClock()), storage, () => undefined);
+  const clock = new VirtualClock();
+  await clock.advance(1_000);
+  const store = new ReceiptStore(new Scope(clock), storage, () => undefined);
   void store.load();
   store.add(jobOf(1), run, committed);
   expect(await store.list()).toMatchObject([{ firstAt: 10, parts: 3, items: 15, cpuMs: 300 }]);
+});
+
+test('a receipt begins when its first run began, so one core’s time fits into its span', async () => {
+  const clock = new VirtualClock();
+  const scope = new Scope(clock);
+  const store = new ReceiptStore(scope, memoryStorage(seededRandom('span')), () => undefined);
+  await clock.advance(60_000);
+  store.add(jobOf(1), { ended: 'finished', workerMs: 1_000 }, committed);
+  store.add(jobOf(1), { ended: 'finished', workerMs: 40_000 }, committed);
+  expect(await store.list()).toMatchObject([
+    { firstAt: scope.wall() - 40_000, lastAt: scope.wall() },
+  ]);
 });

@@ -17,7 +17,7 @@ const storedReceiptsSchema = v.pipe(v.array(receiptSchema), v.maxLength(receipts
 type Committed = Pick<Receipt, 'items' | 'failed' | 'bytes'>;
 type ReceiptJob = Pick<JobSummary, 'id' | 'manifest'>;
 
-/** The receipt for one run. Pure. */
+/** The receipt for a run that ended at `wallMs`. Pure. */
 export function receiptOf(
   { id, manifest: { name, submitter, codeHash } }: ReceiptJob,
   { ended, workerMs }: { ended: keyof Receipt['verdicts']; workerMs: number },
@@ -29,7 +29,7 @@ export function receiptOf(
     name,
     submitter,
     codeHash,
-    firstAt: wallMs,
+    firstAt: Math.max(0, wallMs - workerMs),
     lastAt: wallMs,
     parts: items > 0 ? 1 : 0,
     items,
@@ -65,6 +65,7 @@ function addReceipt(byJob: Map<string, Receipt>, recent: Receipt): void {
 
 const sumOf = (old: Receipt, recent: Receipt): Receipt => ({
   ...old,
+  firstAt: Math.min(old.firstAt, recent.firstAt),
   lastAt: recent.lastAt,
   parts: old.parts + recent.parts,
   items: old.items + recent.items,
