@@ -3,7 +3,7 @@ import type { Receipt } from '../sources/donor-source.ts';
 import {
   contributionByDay,
   daysSince,
-  receiptsCsv,
+  contributionCsv,
   machineContributionOf,
   formatShareText,
   formatSince,
@@ -91,7 +91,7 @@ describe('a machine’s contribution', () => {
   });
 
   it('is exported as CSV without names becoming formulas', () => {
-    const [, row] = receiptsCsv([receipt({ name: '=1+1, "x"' })]).split('\r\n');
+    const [, row] = contributionCsv([receipt({ name: '=1+1, "x"' })], []).split('\r\n');
     expect(row).toContain(`"'=1+1, ""x""",ann,`);
   });
 });

@@ -1,5 +1,6 @@
 // Derives this machine's contribution from its receipts: totals, time per day, a shareable summary
 // and a CSV file.
+import type { UsageRow } from '../../client/api/usage-types.ts';
 import { csvLine } from '../../data/text/csv/write-csv.ts';
 import type { Receipt } from '../sources/donor-source.ts';
 import { count, duration, plural } from '../../data/text/format.ts';
@@ -112,33 +113,51 @@ export function formatShareText(
   return `${name} donated ${duration(shown.cpuMs)} of idle computer time to ${helped === 0 ? 'Lull' : `${plural(helped, 'job')} of other people`}: ${count(shown.parts)} ${shown.parts === 1 ? 'part' : 'parts'} computed.`;
 }
 
-/** One row per job, RFC 4180. */
-export function receiptsCsv(receipts: readonly Receipt[]): string {
-  const rows = receipts.map((each) => [
-    each.job,
-    each.name,
-    each.submitter,
-    each.codeHash,
-    new Date(each.firstAt).toISOString(),
-    new Date(each.lastAt).toISOString(),
-    each.parts,
-    each.items,
-    each.failed,
-    Math.round(each.cpuMs) / 1_000,
-    each.bytes,
-  ]);
-  const head = [
-    'job',
-    'name',
-    'submitter',
-    'code_hash',
-    'from',
-    'until',
-    'parts',
-    'items',
-    'items_failed',
-    'cpu_seconds',
-    'result_bytes',
+const csvColumns = [
+  'job',
+  'name',
+  'submitter',
+  'code_hash',
+  'from',
+  'until',
+  'parts',
+  'items',
+  'items_failed',
+  'cpu_seconds',
+  'result_bytes',
+  'kind',
+] as const;
+type CsvRow = Partial<Record<(typeof csvColumns)[number], string | number | null>>;
+
+const secondsOf = (ms: number) => Math.round(ms) / 1_000;
+
+/** One row for each job or app, RFC 4180. An app's items are its calls. */
+export function contributionCsv(receipts: readonly Receipt[], apps: readonly UsageRow[]): string {
+  const rows: CsvRow[] = [
+    ...receipts.map((receipt) => ({
+      job: receipt.job,
+      name: receipt.name,
+      submitter: receipt.submitter,
+      code_hash: receipt.codeHash,
+      from: new Date(receipt.firstAt).toISOString(),
+      until: new Date(receipt.lastAt).toISOString(),
+      parts: receipt.parts,
+      items: receipt.items,
+      items_failed: receipt.failed,
+      cpu_seconds: secondsOf(receipt.cpuMs),
+      result_bytes: receipt.bytes,
+      kind: 'job',
+    })),
+    ...apps.map((app) => ({
+      job: app.id,
+      name: app.name,
+      items: app.calls,
+      cpu_seconds: secondsOf(app.cpuMs ?? 0),
+      result_bytes: app.outputBytes,
+      kind: 'app',
+    })),
   ];
-  return [head, ...rows].map((row) => csvLine(row)).join('');
+  return [csvColumns, ...rows.map((row) => csvColumns.map((column) => row[column] ?? ''))]
+    .map((cells) => csvLine(cells))
+    .join('');
 }

@@ -80,6 +80,12 @@ function Statement({ of }: { of: string | undefined }) {
       </div>
       {error === '' ? null : <Notice tone="dusk">{error}</Notice>}
       {usage !== null ? <UsageTable usage={usage} /> : error === '' ? <Skeleton lines={4} /> : null}
+      {of === undefined ? (
+        <p className="mute sm">
+          Statements count the items that a job kept. “Time donated” can be more, because it
+          includes loading the code, and work that was interrupted.
+        </p>
+      ) : null}
     </div>
   );
 }

@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
 import { TestNetwork, tripleIn } from '../../client/sdk/testing/test-network.ts';
+import { listSandbox } from '../../kernel/testing/list-app-sandbox.ts';
 import { copiedBy } from '../testing/page-content.ts';
 import { openPage } from '../testing/test-page.ts';
 
@@ -12,11 +13,13 @@ test("a donor's figures and statements tell its own jobs from other people's, an
   const theirs = await net.map(12, { name: 'theirs' });
   await net.settle(theirs.done);
   await net.settle((await net.map(3, { name: 'mine' }, donor)).done);
-  await page.shows('Time donated15 s15 items computedJobs helped1of 1 person');
+  await page.shows(
+    'Time donated15 s12 s to other people’s jobs, 3.0 s to your ownJobs helped1of 1 person',
+  );
   await page.shows(/Thank you for donating 12\ss to other people’s jobs/);
   // The page reads receipts, which can be ahead of the metrics.
   await net.eventually(() => donor.lull.metrics().contributed.items === 15);
-  await page.shows(`Parts done${donor.lull.metrics().contributed.parts}`);
+  await page.shows(`Items done15in ${donor.lull.metrics().contributed.parts} parts`);
   expect(await copiedBy(page, 'Copy summary')).toMatch(`${name} donated 12 s`);
   expect(await page.download('Download CSV')).toMatch(`${theirs.id},theirs,`);
 
@@ -41,4 +44,16 @@ test("a donor's figures and statements tell its own jobs from other people's, an
   await card.shows('Nothing has been counted here yet.');
   await card.fill('Month', months[1]!.value);
   await card.shows('Total1515 s');
+});
+
+test('the calls that a keeper has answered are in its figures and its CSV', async () => {
+  const net = await TestNetwork.open('keeper', { groups: 0, size: 1 });
+  const keeper = await net.join('keeper', true, { sandbox: listSandbox(net.clock) });
+  const app = await net.settle(keeper.lull.host('first', { name: 'A list', replicas: 1 }));
+  for (const item of ['tea', 'milk']) await net.settle(app.call(item));
+  const page = openPage(net, keeper, '/usage');
+  await page.shows(/App calls answered2in another .* for 1 app/);
+  expect(await page.download('Download CSV')).toMatch(
+    new RegExp(`^${app.id},A list,,,,,,2,.*,app`, 'm'),
+  );
 });

@@ -1,7 +1,10 @@
+import { sum } from 'd3-array';
 import { useState } from 'react';
+import type { UsageRow } from '../../client/api/usage-types.ts';
 import { nameOf } from '../../kernel/lib/identity/generated-names.ts';
 import type { Receipt } from '../sources/donor-source.ts';
 import { HistoryCard } from './history-card.tsx';
+import { useAppWork } from './use-app-work.ts';
 import { useReceipts } from './use-receipts.ts';
 import { save } from '../downloads/save-blob.ts';
 import { EmptyState, Skeleton } from '../components/widgets.tsx';
@@ -14,7 +17,7 @@ import { bytes, count, duration, plural } from '../../data/text/format.ts';
 import {
   contributionByDay,
   daysSince,
-  receiptsCsv,
+  contributionCsv,
   machineContributionOf,
   formatShareText,
   formatSince,
@@ -39,6 +42,7 @@ export function UsagePage() {
   const storageUsage = useSnapshot((snapshot) => snapshot.storageUsage);
   const secondTab = useSnapshot(isSecondTab);
   const { value: found, error } = useReceipts();
+  const apps = useAppWork();
   if (found === null || self === null)
     return (
       <>
@@ -53,23 +57,28 @@ export function UsagePage() {
     );
   const { receipts, at } = found;
   const contribution = machineContributionOf(receipts, self.identity);
+  const isEmpty = contribution.jobs === 0 && apps.length === 0;
   return (
     <>
       <div className="page-head">
         <div>
-          <Heading title="Thanks">{headingOf(contribution)}</Heading>
+          <Heading title="Thanks">{headingOf(contribution, apps)}</Heading>
           <p className="mute">
             {contribution.since === null
               ? 'Everything this machine donates is counted here.'
               : `Counted in this browser ${formatSince(contribution.since, at)}.`}
           </p>
         </div>
-        {contribution.jobs === 0 ? null : (
-          <Share contribution={contribution} name={nameOf(self.identity)} receipts={receipts} />
+        {isEmpty ? null : (
+          <Share
+            contribution={contribution}
+            name={nameOf(self.identity)}
+            csv={() => contributionCsv(receipts, apps)}
+          />
         )}
       </div>
       {error === '' ? null : <Notice tone="coral">{error}</Notice>}
-      {contribution.jobs === 0 ? (
+      {isEmpty ? (
         <section className="card">
           {secondTab ? (
             <EmptyState title="Another tab of this browser donates and keeps the count.">
@@ -90,22 +99,31 @@ export function UsagePage() {
             <Tile
               label="Time donated"
               value={duration(contribution.cpuMs)}
-              below={`${plural(contribution.items, 'item')} computed`}
+              below={timeDetailOf(contribution)}
             />
             <Tile
               label="Jobs helped"
               value={count(contribution.helped)}
               below={
-                contribution.helped === 0
-                  ? 'so far only your own'
-                  : `of ${plural(contribution.submitters, 'person', 'people')}`
+                contribution.helped > 0
+                  ? `of ${plural(contribution.submitters, 'person', 'people')}`
+                  : contribution.jobs > 0
+                    ? 'so far only your own'
+                    : 'none yet'
               }
             />
             <Tile
-              label="Parts done"
-              value={count(contribution.parts)}
-              below={`${bytes(contribution.bytes)} of results`}
+              label="Items done"
+              value={count(contribution.items)}
+              below={`in ${plural(contribution.parts, 'part')}, with ${bytes(contribution.bytes)} of results`}
             />
+            {apps.length === 0 ? null : (
+              <Tile
+                label="App calls answered"
+                value={count(sum(apps, ({ calls }) => calls))}
+                below={`in another ${duration(sum(apps, ({ cpuMs }) => cpuMs))}, for ${plural(apps.length, 'app')}`}
+              />
+            )}
             <Tile
               label="Data stored here"
               value={storageUsage === null ? '…' : bytes(storageUsage.usedBytes)}
@@ -131,8 +149,19 @@ export function UsagePage() {
   );
 }
 
-function headingOf({ jobs, helped, cpuMs, forOthers }: MachineContribution): string {
-  if (jobs === 0) return 'Thank you for stopping by';
+/** Explains how the total relates to the heading, which counts only other people's jobs. */
+function timeDetailOf({ jobs, helped, cpuMs, forOthers }: MachineContribution): string {
+  if (helped === jobs) return 'to other people’s jobs';
+  if (helped === 0) return 'to your own jobs';
+  return `${duration(forOthers.cpuMs)} to other people’s jobs, ${duration(cpuMs - forOthers.cpuMs)} to your own`;
+}
+
+function headingOf(
+  { jobs, helped, cpuMs, forOthers }: MachineContribution,
+  apps: readonly UsageRow[],
+): string {
+  if (jobs === 0)
+    return apps.length === 0 ? 'Thank you for stopping by' : 'Thank you for keeping apps running';
   return helped === 0
     ? `This machine contributed ${duration(cpuMs)} to your own jobs`
     : `Thank you for donating ${duration(forOthers.cpuMs).replaceAll(' ', '\u00a0')} to other people’s jobs`;
@@ -176,11 +205,11 @@ function Days({ receipts, at, days }: { receipts: readonly Receipt[]; at: number
 function Share({
   contribution,
   name,
-  receipts,
+  csv,
 }: {
   contribution: MachineContribution;
   name: string;
-  receipts: readonly Receipt[];
+  csv: () => string;
 }) {
   const [feedback, setFeedback] = useState('');
   const message = formatShareText(name, contribution);
@@ -205,9 +234,7 @@ function Share({
         <button
           type="button"
           className="btn ghost small"
-          onClick={() =>
-            save(new Blob([receiptsCsv(receipts)], { type: 'text/csv' }), 'lull-given.csv')
-          }
+          onClick={() => save(new Blob([csv()], { type: 'text/csv' }), 'lull-given.csv')}
         >
           Download CSV
         </button>
