@@ -7,10 +7,12 @@ import { PlainResponse } from './line-prompt.tsx';
 
 const rowsShownMax = 200;
 const columnsShownMax = 100;
+const tablesShownMax = 20;
+const tableSchema = v.object({ columns: v.array(v.string()), rows: v.array(v.array(v.unknown())) });
 const responseSchema = v.object({
-  columns: v.array(v.string()),
-  rows: v.array(v.array(v.unknown())),
+  ...tableSchema.entries,
   changes: v.number(),
+  more: v.optional(v.array(tableSchema)),
 });
 
 const suggestions: readonly CallSuggestion[] = [
@@ -28,16 +30,33 @@ export const SqlPrompt = ({ app }: { app: App }) => (
     label="SQL"
     help="Everybody on this page works on the same database. Each call is one transaction."
     suggestions={suggestions}
-    send={async (line) => <Rows answer={await app.call(line)} />}
+    send={async (line) => <SqlResponse answer={await app.call(line)} />}
   />
 );
 
-function Rows({ answer }: { answer: unknown }) {
+function SqlResponse({ answer }: { answer: unknown }) {
   if (!v.is(responseSchema, answer)) return <PlainResponse answer={answer} />;
-  const { rows, changes } = answer;
-  const columns = answer.columns.slice(0, columnsShownMax);
-  if (columns.length === 0)
-    return <p className="mute">{changes === 0 ? 'Done.' : `${plural(changes, 'row')} changed.`}</p>;
+  const { changes, more = [] } = answer;
+  const tables = [answer, ...more].filter(({ columns }) => columns.length > 0);
+  return (
+    <>
+      {tables.slice(0, tablesShownMax).map((table, at) => (
+        <Rows key={at} table={table} />
+      ))}
+      {tables.length > tablesShownMax ? (
+        <p className="mute">
+          The first {tablesShownMax} of {plural(tables.length, 'table')}
+        </p>
+      ) : null}
+      {changes > 0 ? <p className="mute">{plural(changes, 'row')} changed.</p> : null}
+      {changes === 0 && tables.length === 0 ? <p className="mute">Done.</p> : null}
+    </>
+  );
+}
+
+function Rows({ table }: { table: v.InferOutput<typeof tableSchema> }) {
+  const { rows } = table;
+  const columns = table.columns.slice(0, columnsShownMax);
   return (
     <>
       <table className="compact">

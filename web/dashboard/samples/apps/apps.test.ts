@@ -51,6 +51,18 @@ test('a database call is atomic, and leaves no state outside the file', async ()
   await expect(call(null)).rejects.toThrow('A call is SQL');
 });
 
+test('a call returns the rows of each of its queries', async () => {
+  const script = `create table t (x); -- it's; empty
+    create trigger twice after insert on t when new.x = 'a;b' begin insert into t values (2); end;
+    select x from t; insert into t values ('a;b'); /* ; */ select x as "y;" from t;`;
+  expect(await copyOf(database).call(script)).toEqual({
+    columns: ['x'],
+    rows: [],
+    changes: 2,
+    more: [{ columns: ['y;'], rows: [['a;b'], [2]] }],
+  });
+});
+
 test('a replica restored from a saved database stays equal to the original, including times and random numbers', async () => {
   const write = "insert into log values (date('now'), random(), randomblob(4), caller())";
   const first = copyOf(database);

@@ -26,13 +26,30 @@ export async function onCall(call: Call, state: State, task: CallTask) {
     db.createFunction('random', (_: number) => new BigInt64Array(bytes(8).buffer)[0]);
     db.createFunction('randomblob', (_: number, length: number) => bytes(length));
     db.createFunction('caller', (_: number) => task.caller);
-    const columns: string[] = [], rows: unknown[][] = [];
-    const callback = (row: unknown[]) => {
-      if (rows.push(row) > rowsMax) throw new Error('Too many rows: add a LIMIT.');
+    let rowCount = 0;
+    const run = (statement: string) => {
+      const columns: string[] = [], rows: unknown[][] = [];
+      const callback = (row: unknown[]) => {
+        if (++rowCount > rowsMax) throw new Error('Too many rows: add a LIMIT.');
+        rows.push(row);
+      };
+      db.exec({ sql: statement, bind, columnNames: columns, callback });
+      return columns.length > 0 ? [{ columns, rows }] : [];
     };
-    db.transaction(() => db.exec({ sql, bind, columnNames: columns, callback }));
-    return { columns, rows, changes: db.changes(true) };
+    const [first, ...more] = db.transaction(() => statementsOf(sql).flatMap(run));
+    const changes = db.changes(true);
+    return { columns: [], rows: [], ...first, changes, ...(more.length > 0 && { more }) };
   });
+}
+
+// exec() returns the rows of only one statement, so each runs by itself.
+function statementsOf(sql: string): string[] {
+  const statements: string[] = [];
+  let from = 0;
+  for (const { 0: token, index } of sql.matchAll(/'[^']*'|"[^"]*"|--.*|\\/\\*[^]*?\\*\\/|;/g))
+    if (token === ';' && sqlite.capi.sqlite3_complete(sql.slice(from, index + 1)))
+      statements.push(sql.slice(from, (from = index + 1)));
+  return [...statements, sql.slice(from)].filter((statement) => statement !== '');
 }
 
 // Each call has a connection of its own, so the file is all the state there is.
