@@ -11,4 +11,12 @@ test('in a private network, every example connects to that network', async () =>
   expect(new Set(addresses.map(([, address]) => address))).toEqual(
     new Set(['process.env.LULL_URL', `'${location.origin}/?private=00753f89#join=${network.key}'`]),
   );
+  const shellCards = [...document.querySelectorAll('pre')]
+    .map(({ textContent }) => textContent)
+    .filter((code) => code.includes('npx '));
+  expect(shellCards.at(-1)).toMatch(/lull gateway$/);
+  for (const code of shellCards) {
+    expect(code).toMatch(new RegExp(`^export LULL_URL=.*${network.key}`));
+    expect(code).not.toContain('npx lull');
+  }
 });

@@ -45,18 +45,34 @@ export const powerShell: Shell = {
   writeFile: (name, ...lines) => [`Set-Content ${name} @'`, ...lines, "'@"].join('\n'),
 };
 
+const siteVariables = ({ origin, networkKey, fingerprint }: InstallSite, shell: Shell) => [
+  shell.setVariable(
+    'LULL_URL',
+    networkKey === null ? origin : inviteLink(`${origin}/`, { key: networkKey, name: '' }),
+  ),
+  ...(fingerprint === null ? [] : [shell.setVariable('LULL_CERTIFICATE', fingerprint)]),
+];
+
+/** In the wrong folder, plain npx would offer the registry's package of this name. */
+const lullIn = (shell: Shell) => `${shell.npx} --no lull`;
+const squareModuleIn = (shell: Shell) =>
+  shell.writeFile('square.mjs', 'export default (n) => n ** 2;');
+
+/** A shell example of the manual, with the site and the file that its page there provides. */
+export const standaloneShellExample = (code: string, site: InstallSite): string =>
+  [
+    ...siteVariables(site, posixShell),
+    ...(code.includes('square.mjs') ? [squareModuleIn(posixShell)] : []),
+    code.replaceAll('npx lull', lullIn(posixShell)),
+  ].join('\n');
+
 export function installCommands(
-  { origin, networkKey, fingerprint }: InstallSite,
+  site: InstallSite,
   shell: Shell,
 ): Record<'install' | 'terminal' | 'node' | 'python', string> {
+  const { origin, fingerprint } = site;
   const isTrusted = fingerprint === null;
-  const chooseSite = [
-    shell.setVariable(
-      'LULL_URL',
-      networkKey === null ? origin : inviteLink(`${origin}/`, { key: networkKey, name: '' }),
-    ),
-    ...(isTrusted ? [] : [shell.setVariable('LULL_CERTIFICATE', fingerprint)]),
-  ];
+  const chooseSite = siteVariables(site, shell);
   return {
     // A dependency on the URL itself would fail the lock file's integrity check once the site is
     // upgraded, and npm 12 would need --allow-remote for every reinstall.
@@ -67,9 +83,8 @@ export function installCommands(
     ].join('\n'),
     terminal: [
       ...chooseSite,
-      shell.writeFile('square.mjs', 'export default (n) => n ** 2;'),
-      // In the wrong folder, plain npx would offer the registry's package of this name.
-      `${shell.npx} --no lull map square.mjs --range 1..4 --local`,
+      squareModuleIn(shell),
+      `${lullIn(shell)} map square.mjs --range 1..4 --local`,
     ].join('\n'),
     node: [
       ...chooseSite,

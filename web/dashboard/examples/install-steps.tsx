@@ -1,7 +1,7 @@
 import { useState } from 'react';
-import { useDeps, useSnapshot } from '../shell/deps.ts';
 import { CodeCard } from './code-card.tsx';
 import { installCommands, posixShell, powerShell, tarball, wheel } from './install-commands.ts';
+import { useInstallSite } from './use-install-site.ts';
 
 const shells = [posixShell, powerShell];
 
@@ -13,12 +13,12 @@ const Download = ({ file }: { file: string }) => (
 
 /** How to install Lull from this site, and a first job for each client. */
 export function InstallSteps() {
-  const networkKey = useDeps().profile.network?.key ?? null;
-  const fingerprint = useSnapshot((snapshot) => snapshot.siteFingerprint);
+  const site = useInstallSite();
+  const { networkKey, fingerprint } = site;
   const [shell, setShell] = useState(
     navigator.userAgent.includes('Windows') ? powerShell : posixShell,
   );
-  const commands = installCommands({ origin: location.origin, networkKey, fingerprint }, shell);
+  const commands = installCommands(site, shell);
   return (
     <ul className="examples">
       <CodeCard title="First job in Python" code={commands.python}>
