@@ -29,7 +29,12 @@ import {
 import { stubMachine, noSandbox } from './client/embed/stub-ports.ts';
 import { waitForEmbedder, type Embedder } from './client/embed/handshake.ts';
 import { EmbedHost } from './client/embed/host.ts';
-import { hasEphemeralStorage, storagePartitionOf } from './client/embed/storage-partition.ts';
+import {
+  hasEphemeralStorage,
+  identityNotKeptMessage,
+  storagePartitionOf,
+} from './client/embed/storage-partition.ts';
+import { warnOnConsole } from './client/sdk/lib/notifier.ts';
 import { kernelStarter } from './adapters/kernel-starter.ts';
 import { bytesOfHex, hexOf } from './kernel/lib/bytes/bytes.ts';
 import { replacedLinkMessage } from './kernel/lib/identity/invite-link.ts';
@@ -95,7 +100,7 @@ async function serve({
       fetch: asMemberOf(network, thisPagesSite().fetch),
       rewrite: rewriteProgram,
       signerOf: signerOfSeed,
-      warn: (message: string) => console.warn(`lull: ${message}`),
+      warn: warnOnConsole,
       ...(site.ok && {
         billing: billingLoader(site.value),
         hasStrangers: hasStrangers(site.value, network),
@@ -109,16 +114,19 @@ async function serve({
   // Firefox may lack `ancestorOrigins`.
   const ancestors = [origin, ...Array.from(location.ancestorOrigins ?? [])];
   const isEphemeral = hasEphemeralStorage(isWebKit(), location.hostname, ancestors);
+  const kept =
+    partition.store !== null &&
+    identity.ok &&
+    (imported !== null || (identity.value.persistent && !isEphemeral));
+  // A page without an origin, such as a file, has no identity to keep in any browser.
+  if (!kept && partition.store !== null && identity.ok) warnOnConsole(identityNotKeptMessage);
   new EmbedHost({
     lull,
     analyze: lazyAnalyzer,
     port,
     kernel,
     exportIdentity: async () => hexOf(unwrap(await unwrap(identity).exportSeed())),
-    kept:
-      partition.store !== null &&
-      identity.ok &&
-      (imported !== null || (identity.value.persistent && !isEphemeral)),
+    kept,
   });
   if (!site.ok) return kernel.failed(site.fault);
   if (!identity.ok) return kernel.failed(identity.fault);

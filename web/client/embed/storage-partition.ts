@@ -40,3 +40,6 @@ export const hasEphemeralStorage = (
 ): boolean =>
   isWebKit &&
   ancestors.some((origin) => !URL.canParse(origin) || new URL(origin).hostname !== hostname);
+
+export const identityNotKeptMessage =
+  'This browser keeps no storage for embedded pages, so your next visit will have a new identity, which cannot manage today’s jobs. Save exportIdentity(), and pass it to connect() as { identity }.';
