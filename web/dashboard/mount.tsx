@@ -9,6 +9,7 @@ import { DepsContext, useSnapshot, type DashboardDeps } from './shell/deps.ts';
 import { isHeadless, onceHeadless } from './shell/headless.ts';
 import { ComputingHereNotice } from './job/actions/compute-anyway.tsx';
 import { notifyWhenDone } from './job/actions/notify-when-done.ts';
+import { keepFocus } from './shell/keep-focus.ts';
 import { lazyPage } from './shell/lazy-page.tsx';
 import { PageBoundary } from './shell/page-boundary.tsx';
 import { Heading, Link, navigate, routeOf, usePath, type Route } from './shell/router.tsx';
@@ -59,6 +60,7 @@ export function mountDashboard(container: HTMLElement, deps: DashboardDeps): Roo
   const root = createRoot(container);
   if (isHeadless()) return root;
   onceHeadless(() => root.unmount());
+  keepFocus(container);
   root.render(
     <StrictMode>
       <DepsContext value={deps}>

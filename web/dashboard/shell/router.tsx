@@ -7,6 +7,7 @@ import {
   type MouseEvent,
 } from 'react';
 import { markedLike } from '../../kernel/lib/identity/private-link.ts';
+import { isFocusAdrift } from './keep-focus.ts';
 import { setPageTitle } from './tab-title.ts';
 
 export type Route =
@@ -110,8 +111,7 @@ export function Heading({ children, title }: { children: string; title?: string 
     if (navigated.to !== path) return;
     // A page may replace its heading when it finishes loading: the focus follows unless the user
     // has moved it.
-    if (navigated.fresh || document.activeElement === document.body)
-      ref.current?.focus({ preventScroll: true });
+    if (navigated.fresh || isFocusAdrift()) ref.current?.focus({ preventScroll: true });
     navigated.fresh = false;
   }, [path]);
   useEffect(() => {
