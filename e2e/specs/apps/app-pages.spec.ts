@@ -86,6 +86,7 @@ test(
     await guest.goto(link);
     await expect(await typeCall(guest, 'tea')).toHaveText('1 for tea');
     await page.getByRole('button', { name: 'Revoke Guest' }).click();
+    await page.getByRole('button', { name: 'Revoke invitation' }).click();
     await expect(page.getByRole('button', { name: 'Revoke Guest' })).toBeHidden();
     await expect(await typeCall(guest, 'tea')).toContainText(/invite|credential/);
 

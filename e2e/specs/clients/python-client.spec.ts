@@ -127,6 +127,7 @@ test("a script's link shows its exception, and `lull open` lets the browser canc
   await expect(page.getByRole('button', { name: 'Resume' })).toBeVisible();
   await expect(page.getByRole('button', { name: /Retry|rerun/ })).toHaveCount(0);
   await page.getByRole('button', { name: 'Cancel' }).click();
+  await page.getByRole('button', { name: 'Cancel job' }).click();
   expect(await ended).toContain('LullError');
   expect(JSON.parse((await run('lull', 'jobs', '--json')).stdout)).toMatchObject({
     state: 'cancelled',

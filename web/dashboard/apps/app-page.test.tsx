@@ -69,6 +69,7 @@ test('an app is hosted, configured, upgraded, moved and ended from its pages', a
   await page.fillAll({ Invitee: 'Ada', 'Public key': net.tabs[1]!.lull.self.identity });
   await page.click('Invite');
   await page.click('Revoke Ada');
+  await page.click('Revoke invitation');
   await page.shows('you and 0 others');
   await page.find('heading', 'Poll');
   await page.expand('Code and upgrades');

@@ -1,6 +1,7 @@
 // The owner's controls for an app, used on its page and in the operator's console.
 import { useState, type FormEvent } from 'react';
 import type { App, AppInfo } from '../../client/api/app-types.ts';
+import { ConfirmRow } from '../components/confirm-button.tsx';
 import { ConfirmDialog } from '../components/confirm-dialog.tsx';
 import {
   AddForm,
@@ -16,7 +17,6 @@ import { usePageLink } from '../share/use-page-link.ts';
 import { useCommand } from '../shell/deps.ts';
 import { plural } from '../../data/text/format.ts';
 import { CollapsibleCard } from '../components/collapsible-card.tsx';
-import { ActionRow } from '../components/widgets.tsx';
 import { AppCode } from './app-code.tsx';
 import { AppSettingsFields, parseAppSettings } from './settings-fields.tsx';
 
@@ -75,7 +75,6 @@ function Settings({ app, info }: OwnedAppProps) {
 }
 
 function Callers({ app, info }: OwnedAppProps) {
-  const { run, busy, error } = useCommand();
   const [granted, setGranted] = useState<{ name: string; credential: string }>();
   const link = usePageLink(`/apps/${app.id}`);
   const invite = async (entered: FormValues) => {
@@ -88,19 +87,20 @@ function Callers({ app, info }: OwnedAppProps) {
       {info.callers.length === 0 ? null : (
         <ul className="file-list">
           {info.callers.map((name) => (
-            <ActionRow
+            <ConfirmRow
               key={name}
-              action="Revoke"
+              verb="Revoke"
               name={name}
-              disabled={busy}
-              onClick={() => run(() => app.revoke(name))}
+              question={`Revoke the invitation of ${name}?`}
+              consequence="They can no longer call the app. A link that they have stops working for good."
+              action="Revoke invitation"
+              yes={() => app.revoke(name)}
             >
               {name}
-            </ActionRow>
+            </ConfirmRow>
           ))}
         </ul>
       )}
-      <ErrorMessage>{error}</ErrorMessage>
       <AddForm action="Invite" add={invite}>
         <Field label="Invitee" name="name" required placeholder="a name to remember them by" />
         <Field label="Public key" name="key" placeholder="leave empty to get a link" />

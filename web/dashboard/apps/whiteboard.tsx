@@ -3,7 +3,7 @@ import { memo, useCallback, useRef, useState, type PointerEvent } from 'react';
 import type { App } from '../../client/api/app-types.ts';
 import { useStayOnline } from '../shell/use-stay-online.ts';
 import { usePolled } from '../shell/use-polled.ts';
-import { ConfirmDialog } from '../components/confirm-dialog.tsx';
+import { ConfirmButton } from '../components/confirm-button.tsx';
 import { ErrorMessage } from '../components/form-fields.tsx';
 import { useCommand } from '../shell/deps.ts';
 import { plural } from '../../data/text/format.ts';
@@ -24,7 +24,6 @@ export function Whiteboard({ app }: { app: App }) {
   const [points, setPoints] = useState<number[]>([]);
   /** Strokes shown optimistically until the app confirms them. */
   const [sent, setSent] = useState<readonly Stroke[]>([]);
-  const [wiping, setWiping] = useState(false);
   const { run, error } = useCommand();
   const call = useCallback(
     async (change?: { stroke: Stroke } | { wipe: true }) => {
@@ -74,9 +73,14 @@ export function Whiteboard({ app }: { app: App }) {
             />
           ))}
         </div>
-        <button type="button" className="btn ghost small" onClick={() => setWiping(true)}>
+        <ConfirmButton
+          question="Wipe the board?"
+          consequence="The drawing is erased for everyone."
+          action="Wipe board"
+          yes={() => call({ wipe: true })}
+        >
           Wipe
-        </button>
+        </ConfirmButton>
       </div>
       <svg
         className="board"
@@ -93,16 +97,6 @@ export function Whiteboard({ app }: { app: App }) {
         ))}
       </svg>
       <ErrorMessage>{error || polled.error}</ErrorMessage>
-      {wiping ? (
-        <ConfirmDialog
-          title="Wipe the board?"
-          action="Wipe board"
-          yes={() => call({ wipe: true }).then(() => setWiping(false))}
-          onNo={() => setWiping(false)}
-        >
-          <p>The drawing is erased for everyone.</p>
-        </ConfirmDialog>
-      ) : null}
     </section>
   );
 }

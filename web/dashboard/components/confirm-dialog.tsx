@@ -18,7 +18,7 @@ export function ConfirmDialog({
 }: {
   title: string;
   action: string;
-  no?: string;
+  no?: string | undefined;
   yes: () => Promise<unknown>;
   onNo: () => void;
   children: ReactNode;

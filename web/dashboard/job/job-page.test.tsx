@@ -84,6 +84,10 @@ test('a cancelled job’s results can be downloaded, also after a reload', async
   const page = openPage(net, submitter, `/jobs/${job.id}`);
   await page.eventually(() => expect(job.progress.committed).toBeGreaterThan(5));
   await page.click('Cancel');
+  await page.click('Keep job');
+  await page.stopsShowing('Cancel this job?');
+  await page.click('Cancel');
+  await page.click('Cancel job');
   await page.shows('The job is cancelled');
   await net.clock.advance(120_000);
 
@@ -117,6 +121,7 @@ test('an open job accepts input on its page, and finishes when it is closed ther
   await page.shows('5 of 5 items so far done');
   await page.part('status').shows('running');
   await page.click('Close job');
+  await page.click('Close for good');
   await page.part('status').shows('done');
   await page.stopsShowing('Append');
   expect(await net.settle(job.inputs(0, 5))).toEqual(['a', 'b', 'c', 'd', 'e']);

@@ -11,6 +11,7 @@ import {
 } from '../../kernel/protocol/operator/access-list.ts';
 import { accessListKind } from '../../kernel/protocol/operator/signed-lists.ts';
 import { withoutId } from '../moderation/id-lists.ts';
+import { ConfirmRow } from '../components/confirm-button.tsx';
 import { ConfirmDialog } from '../components/confirm-dialog.tsx';
 import {
   AddForm,
@@ -113,8 +114,6 @@ const choices: readonly Right[][] = [[...rights], ...rights.map((right) => [righ
 function Credentials({ list, change }: Props) {
   const id = useId();
   const members = useSnapshot((snapshot) => snapshot.group?.members);
-  const [revoking, setRevoking] = useState<string>();
-  const close = () => setRevoking(undefined);
   const others = ({ credentials }: AccessList, identity: string) =>
     credentials.filter((credential) => credential.identity !== identity);
   const grant = (entered: FormValues) => {
@@ -137,15 +136,18 @@ function Credentials({ list, change }: Props) {
       ) : (
         <ul className="file-list">
           {list.credentials.map(({ identity, may }) => (
-            <ActionRow
+            <ConfirmRow
               key={identity}
-              action="Revoke"
+              verb="Revoke"
               name={nameOf(identity)}
-              onClick={() => setRevoking(identity)}
+              question={`Revoke the credential of ${nameOf(identity)}?`}
+              consequence="The jobs and apps that needed it are suspended. Their data is kept."
+              action="Revoke credential"
+              yes={() => change((before) => ({ credentials: others(before, identity) }))}
             >
               <PeerName identity={identity} />{' '}
               <span className="mute sm">may {formatRights(may)}</span>
-            </ActionRow>
+            </ConfirmRow>
           ))}
         </ul>
       )}
@@ -175,16 +177,6 @@ function Credentials({ list, change }: Props) {
           </select>
         </div>
       </AddForm>
-      {revoking === undefined ? null : (
-        <ConfirmDialog
-          title={`Revoke the credential of ${nameOf(revoking)}?`}
-          action="Revoke credential"
-          yes={() => change((before) => ({ credentials: others(before, revoking) })).then(close)}
-          onNo={close}
-        >
-          <p>The jobs and apps that needed it are suspended. Their data is kept.</p>
-        </ConfirmDialog>
-      )}
     </section>
   );
 }

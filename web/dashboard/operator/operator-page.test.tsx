@@ -66,6 +66,7 @@ test('the console’s changes to the deny list, access and code policy reach the
   const spam = { what: 'identity', id: someone, reason: 'Spam' };
   await kernelHas({ entries: [{ what: 'code', id: hash, reason: 'Mining' }, spam] });
   await page.click('Allow again');
+  await page.click('Lift denial');
   await kernelHas({ entries: [spam] });
   const denyLink = async (path: string) => {
     const fields = { Type: 'job', 'ID or link': `https://example.org${path}`, Reason: 'Stolen' };
@@ -92,6 +93,7 @@ test('the console’s changes to the deny list, access and code policy reach the
   });
   await page.shows('A list needs version 3, has 1');
   await page.click('Withdraw Safe');
+  await page.click('Withdraw approval');
   await kernelHas({ policy: { approved: [] } });
   await page.click('Clear requirement for A list');
   await kernelHas({ policy: { minimumVersions: [] } });

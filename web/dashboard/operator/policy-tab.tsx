@@ -9,6 +9,7 @@ import {
 } from '../../kernel/protocol/operator/code-policy.ts';
 import { codePolicyKind } from '../../kernel/protocol/operator/signed-lists.ts';
 import { useApps } from '../apps/use-apps.ts';
+import { ConfirmRow } from '../components/confirm-button.tsx';
 import {
   AddForm,
   Field,
@@ -47,7 +48,6 @@ export function PolicyTab({
 }
 
 function Approvals({ policy, change }: Props) {
-  const { run, busy, error } = useCommand();
   const approve = (entered: FormValues) => {
     // A pasted refusal contains the user's key before the hash.
     const hash = pastedId(entered('hash').replace(/.*its hash is/s, ''), 'A hash');
@@ -63,19 +63,20 @@ function Approvals({ policy, change }: Props) {
       {policy.approved.length === 0 ? null : (
         <ul className="file-list">
           {policy.approved.map(({ hash, note }) => (
-            <ActionRow
+            <ConfirmRow
               key={hash}
-              action="Withdraw"
+              verb="Withdraw"
               name={note || abbreviated(hash)}
-              disabled={busy}
-              onClick={() => run(() => change((before) => withoutApproval(before, hash)))}
+              question={`Withdraw the approval of ${note || abbreviated(hash)}?`}
+              consequence="Where access is restricted, this code needs a credential again. To approve it anew, you need the code or its hash."
+              action="Withdraw approval"
+              yes={() => change((before) => withoutApproval(before, hash))}
             >
               <code title={hash}>{abbreviated(hash)}</code> <span className="mute sm">{note}</span>
-            </ActionRow>
+            </ConfirmRow>
           ))}
         </ul>
       )}
-      <ErrorMessage>{error}</ErrorMessage>
       <AddForm action="Approve" add={approve}>
         <Field label="Code hash" name="hash" required />
         <Field

@@ -13,9 +13,9 @@ import {
 import { denyListKind } from '../../kernel/protocol/operator/signed-lists.ts';
 import { usePolled } from '../shell/use-polled.ts';
 import { useWallClock } from '../shell/use-wall-clock.ts';
+import { ConfirmRow } from '../components/confirm-button.tsx';
 import { AddForm, Field, pastedId, ErrorMessage } from '../components/form-fields.tsx';
-import { Pill, Skeleton, ActionRow } from '../components/widgets.tsx';
-import { useCommand } from '../shell/deps.ts';
+import { Pill, Skeleton } from '../components/widgets.tsx';
 import { Link } from '../shell/router.tsx';
 import { plural } from '../../data/text/format.ts';
 import { usePager } from '../components/pager.tsx';
@@ -113,7 +113,6 @@ function ReportedJob({ session, entries, reports }: Props & { reports: readonly 
 }
 
 function Denials({ session, entries }: Props) {
-  const { run, busy, error } = useCommand();
   const field = useId();
   const allow = (id: string) =>
     session.change(denyListKind, (list) => ({
@@ -127,21 +126,22 @@ function Denials({ session, entries }: Props) {
       ) : (
         <ul className="file-list">
           {entries.map(({ what, id, reason }) => (
-            <ActionRow
+            <ConfirmRow
               key={id}
-              action="Allow again"
-              disabled={busy}
-              onClick={() => run(() => allow(id))}
+              verb="Allow again"
+              question="Allow it again?"
+              consequence={`Every tab of the site accepts it again, and this entry is deleted: “${reason}”`}
+              action="Lift denial"
+              yes={() => allow(id)}
             >
               {reason}{' '}
               <span className="mute sm nowrap" title={id}>
                 {kindLabels[what]} {what === 'identity' ? nameOf(id) : `${id.slice(0, 12)}…`}
               </span>
-            </ActionRow>
+            </ConfirmRow>
           ))}
         </ul>
       )}
-      <ErrorMessage>{error}</ErrorMessage>
       <AddForm
         action="Deny"
         add={(entered) =>

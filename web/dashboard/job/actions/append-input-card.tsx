@@ -1,5 +1,6 @@
 import { useState } from 'react';
 import type { Job } from '../../../client/api/types.ts';
+import { ConfirmButton } from '../../components/confirm-button.tsx';
 import { validateInput, emptyInput, itemCount } from '../../new-job/draft/input-draft.ts';
 import { InputField } from '../../new-job/input/input-field.tsx';
 import { resolveInputs } from '../../new-job/submit/resolve-inputs.ts';
@@ -14,7 +15,6 @@ export function AppendInputCard({ job }: { job: Job }) {
   const [error, setError] = useState<string>();
   const [appended, setAppended] = useState('');
   const { run, busy, error: failure } = useCommand();
-  const closing = useCommand();
   const runtime = useJobSummary(job.id)?.manifest.runtime;
   const append = async () => {
     const inputs = validateInput(draft, runtime);
@@ -41,14 +41,15 @@ export function AppendInputCard({ job }: { job: Job }) {
     <section className="card stack" aria-label="More input">
       <div className="between">
         <h2>Open: accepts more input</h2>
-        <button
-          type="button"
-          className="btn ghost small"
-          disabled={closing.busy || busy}
-          onClick={() => closing.run(() => job.close())}
+        <ConfirmButton
+          disabled={busy}
+          question="Close this job?"
+          consequence="It finishes the items that it has, and never accepts input again."
+          action="Close for good"
+          yes={() => job.close()}
         >
           Close job
-        </button>
+        </ConfirmButton>
       </div>
       <p className="mute sm">
         Append input here. The job ends once you have closed it and all its items are done.
@@ -81,7 +82,6 @@ export function AppendInputCard({ job }: { job: Job }) {
         </div>
       </form>
       {failure === '' ? null : <Notice tone="coral">{failure}</Notice>}
-      {closing.error === '' ? null : <Notice tone="coral">{closing.error}</Notice>}
     </section>
   );
 }

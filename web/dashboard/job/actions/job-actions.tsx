@@ -4,6 +4,7 @@ import { takesOption } from '../../../client/api/runtimes.ts';
 import { hasEnded } from '../../../kernel/lib/jobs/terminal-states.ts';
 import { type JobManifest } from '../../../kernel/protocol/jobs/job-manifest.ts';
 import type { Job } from '../../../client/api/types.ts';
+import { ConfirmButton } from '../../components/confirm-button.tsx';
 import { ConfirmDialog } from '../../components/confirm-dialog.tsx';
 import { RerunWarning } from '../../components/rerun-warning.tsx';
 import { useCommand, useJobSummary } from '../../shell/deps.ts';
@@ -53,15 +54,17 @@ export function JobActions({ job, mine }: { job: Job; mine: boolean }) {
           </button>
         ) : null}
         {open ? (
-          <button
-            type="button"
+          <ConfirmButton
             className="btn ghost"
-            disabled={busy || !isSubmitted}
-            title="Ends the job permanently, and keeps its finished results."
-            onClick={() => run(() => job.cancel())}
+            disabled={!isSubmitted}
+            question="Cancel this job?"
+            consequence="It ends for good, and keeps the results that it has. A paused job can be resumed instead."
+            action="Cancel job"
+            no="Keep job"
+            yes={() => job.cancel()}
           >
             Cancel
-          </button>
+          </ConfirmButton>
         ) : null}
         <MoreMenu
           job={job}
