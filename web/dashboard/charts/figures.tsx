@@ -1,19 +1,15 @@
 // Renders a job's results as line charts, heat maps, images, SVG drawings and tables.
-import { lazy, Suspense, useEffect, useId, useRef } from 'react';
+import { lazy, Suspense, useEffect, useId, useMemo, useRef } from 'react';
 import { Skeleton } from '../components/widgets.tsx';
 import { fileNameOf } from '../downloads/serialize-results.ts';
-import { count, formatSignificant } from '../../data/text/format.ts';
+import { count } from '../../data/text/format.ts';
+import { formatExact, numberFormatFor } from '../formatting/numbers.ts';
 import { heatColourOf } from './heat-colours.ts';
 import type { PlotChartProps, PlotSeries } from './plot-chart.tsx';
 import { SaveFigure } from './save-figure.tsx';
-import type {
-  Bitmap,
-  TableValue,
-  Drawing,
-  HeatMap,
-  LineChart,
-  TableData,
-} from './result-shapes.ts';
+import { scaleOf } from './scale.ts';
+import { axisLabelsOf } from './result-shapes.ts';
+import type { Bitmap, Drawing, HeatMap, LineChart, TableData } from './result-shapes.ts';
 
 const Chart = lazy(() =>
   import('./plot-chart.tsx').then(
@@ -50,10 +46,6 @@ export const Plot = (props: PlotChartProps) => (
   </Suspense>
 );
 
-const formatValue = (value: number) => formatSignificant(value, 3);
-const formatAxisValue = (value: number | string) =>
-  typeof value === 'number' ? formatValue(value) : value;
-
 export function LineFigure({ title, x, xLabel, yLabel, series, mark }: LineChart) {
   const drawn: PlotSeries[] = [];
   const bands: [number, number][] = [];
@@ -77,7 +69,7 @@ export function LineFigure({ title, x, xLabel, yLabel, series, mark }: LineChart
         />
       </figcaption>
       <Plot
-        label={`${title || yLabel || 'Lines'}: ${series.map(({ name, y }) => `${name}, at the end ${formatValue(y.at(-1) ?? Number.NaN)}`).join('; ')}`}
+        label={`${title || yLabel || 'Lines'}: ${series.map(({ name, y }) => `${name}, at the end ${formatExact(y.at(-1) ?? Number.NaN)}`).join('; ')}`}
         x={x}
         series={drawn}
         bands={bands}
@@ -96,7 +88,7 @@ export function LineFigure({ title, x, xLabel, yLabel, series, mark }: LineChart
         {mark === null ? null : (
           <span>
             <i className="line-mark" />
-            {formatSignificant(mark, 6)}, reference value
+            {numberFormatFor([mark])(mark)}, reference value
           </span>
         )}
       </p>
@@ -107,9 +99,9 @@ export function LineFigure({ title, x, xLabel, yLabel, series, mark }: LineChart
 export function HeatMapFigure({ title, x, y, values, xLabel, yLabel, unit }: HeatMap) {
   const id = useId();
   const canvas = useRef<HTMLCanvasElement>(null);
-  const all = values.flat().filter((value) => Number.isFinite(value));
-  const min = all.reduce((a, b) => Math.min(a, b), Number.POSITIVE_INFINITY);
-  const max = all.reduce((a, b) => Math.max(a, b), Number.NEGATIVE_INFINITY);
+  const scale = useMemo(() => scaleOf(values), [values]);
+  const { min, max } = scale;
+  const formatValue = numberFormatFor([min, max]);
   useEffect(() => {
     const context = canvas.current?.getContext('2d');
     if (context === null || context === undefined) return;
@@ -119,16 +111,14 @@ export function HeatMapFigure({ title, x, y, values, xLabel, yLabel, unit }: Hea
         // Image rows run top to bottom, but the y axis runs bottom to top.
         const at = ((y.length - 1 - r) * x.length + c) * 4;
         if (Number.isFinite(value))
-          pixels.data.set([...heatColourOf((value - min) / (max - min || 1)), 255], at);
+          pixels.data.set([...heatColourOf(scale.position(value)), 255], at);
       }),
     );
     context.putImageData(pixels, 0, 0);
-  }, [x, y, values, min, max]);
+  }, [x, y, values, scale]);
   // Both ends of the axis, and the middle value if there is one.
-  const ends = (axis: readonly (number | string)[]) =>
-    axis.length < 3
-      ? [...new Set([axis[0]!, axis.at(-1)!])]
-      : [axis[0]!, axis[Math.floor((axis.length - 1) / 2)]!, axis.at(-1)!];
+  const ends = (axis: HeatMap['x']) =>
+    axisLabelsOf([...new Set([0, (axis.length - 1) >> 1, axis.length - 1])].map((i) => axis[i]!));
   return (
     <figure className="drawn heat" aria-labelledby={id}>
       <figcaption id={id}>
@@ -147,7 +137,7 @@ export function HeatMapFigure({ title, x, y, values, xLabel, yLabel, unit }: Hea
           {ends(y)
             .toReversed()
             .map((value, i) => (
-              <span key={i}>{formatAxisValue(value)}</span>
+              <span key={i}>{value}</span>
             ))}
         </span>
         <canvas
@@ -160,7 +150,7 @@ export function HeatMapFigure({ title, x, y, values, xLabel, yLabel, unit }: Hea
         />
         <span className="heat-x sm mute" aria-hidden="true">
           {ends(x).map((value, i) => (
-            <span key={i}>{formatAxisValue(value)}</span>
+            <span key={i}>{value}</span>
           ))}
         </span>
         <span className="heat-x-label sm mute">{xLabel}</span>
@@ -211,12 +201,12 @@ export function DrawingFigure({ title, svg }: Drawing) {
   );
 }
 
-const formatCell = (cell: TableValue) =>
-  cell === null ? '' : typeof cell === 'number' ? formatSignificant(cell, 5) : String(cell);
-
 export function TableFigure({ title, columns, rows, all }: TableData) {
   const areNumbers = columns.map((_, i) =>
     rows.every((row) => row[i] === null || typeof row[i] === 'number'),
+  );
+  const formats = columns.map((_, i) =>
+    numberFormatFor(rows.map((row) => row[i]).filter((cell) => typeof cell === 'number')),
   );
   return (
     <figure className="drawn">
@@ -241,7 +231,11 @@ export function TableFigure({ title, columns, rows, all }: TableData) {
               <tr key={r}>
                 {row.map((cell, i) => (
                   <td key={i} className={areNumbers[i] ? 'num' : undefined}>
-                    {formatCell(cell)}
+                    {typeof cell === 'number' ? (
+                      <span title={String(cell)}>{formats[i]!(cell)}</span>
+                    ) : (
+                      String(cell ?? '')
+                    )}
                   </td>
                 ))}
               </tr>

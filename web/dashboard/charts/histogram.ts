@@ -1,72 +1,72 @@
-// Histogram bins with round edges, and summary statistics.
+// The histogram and the summary statistics of a column of numbers.
+import { bisectLeft, bisectRight } from 'd3-array';
+import { roundNumbersAround } from './scale.ts';
 
-export interface Bin {
-  readonly from: number;
-  /** Exclusive, except in the last bin. */
-  readonly to: number;
+/** Describes the finite values of a column. */
+export interface Distribution {
   readonly count: number;
+  /** How many infinite values were left out. NaN stands for a missing value, and is not counted. */
+  readonly infinite: number;
+  readonly min: number;
+  readonly median: number;
+  readonly mean: number;
+  readonly max: number;
+  /** Bin `i` counts the values from `edges[i]` up to, but without, `edges[i + 1]`. */
+  readonly edges: readonly number[];
+  readonly counts: readonly number[];
 }
 
-const binsMax = 40;
+/** Null if no value is finite. Equal values get one bin without width. */
+export function distributionOf(column: ArrayLike<number>): Distribution | null {
+  const numbers = new Float64Array(column).filter((value) => !Number.isNaN(value));
+  const sorted = numbers.filter((value) => Number.isFinite(value)).toSorted();
+  const count = sorted.length;
+  if (count === 0) return null;
+  const edges = edgesOf(sorted);
+  const starts = edges.slice(0, -1).map((edge) => bisectLeft(sorted, edge));
+  return {
+    count,
+    infinite: numbers.length - count,
+    min: sorted[0]!,
+    median: meanOf(sorted.subarray((count - 1) >> 1, (count >> 1) + 1)),
+    mean: meanOf(sorted),
+    max: sorted.at(-1)!,
+    edges,
+    counts: starts.map((start, i) => (starts[i + 1] ?? count) - start),
+  };
+}
 
-/** Uses about sqrt(n) bins of a round width. Non-finite values are ignored. */
-export function histogramOf(values: ArrayLike<number>): Bin[] {
-  let [min, max, count] = [Number.POSITIVE_INFINITY, Number.NEGATIVE_INFINITY, 0];
-  for (let i = 0; i < values.length; i++) {
-    const value = values[i]!;
-    if (!Number.isFinite(value)) continue;
-    count++;
-    if (value < min) min = value;
-    if (value > max) max = value;
-  }
-  if (count === 0) return [];
-  if (!isDivisible(min, max)) return [{ from: min, to: max, count }];
-  const targetBins = Math.min(binsMax, Math.max(5, Math.ceil(Math.sqrt(count))));
-  const step = roundStep((max - min) / targetBins);
-  const first = Math.floor(min / step);
-  const bins = Math.max(1, Math.floor(max / step) - first + 1);
-  const counts = new Uint32Array(bins);
-  for (let i = 0; i < values.length; i++) {
-    const value = values[i]!;
-    if (Number.isFinite(value))
-      counts[Math.min(bins - 1, Math.max(0, Math.floor(value / step) - first))]!++;
-  }
-  return Array.from(counts, (each, i) => ({
-    from: roundOff((first + i) * step),
-    to: roundOff((first + i + 1) * step),
-    count: each,
-  }));
+function edgesOf(sorted: Float64Array): number[] {
+  const [min, max] = [sorted[0]!, sorted.at(-1)!];
+  if (min === max) return [min, max];
+  const bins = Math.min(25, Math.max(5, Math.sqrt(sorted.length)));
+  const edges = roundNumbersAround(min, max, bins, resolutionOf(sorted));
+  const first = Math.min(bisectRight(edges, min) - 1, edges.length - 2);
+  return edges.slice(first, bisectRight(edges, max) + 1);
+}
+
+/** Bins that are finer than the data, such as halves for dice, would leave gaps that mean nothing. */
+function resolutionOf(sorted: Float64Array): number {
+  let gap = 1;
+  for (let i = 1; i < sorted.length; i++) gap = Math.min(gap, sorted[i]! - sorted[i - 1]! || gap);
+  // The tolerance is for differences such as 0.3 - 0.2, which is just under 0.1.
+  return 10 ** Math.floor(Math.log10(gap) + 0.01);
 }
 
 /**
- * Whether round steps can divide the range. They cannot if its ends differ only by rounding errors,
- * or if its width underflows or overflows.
+ * The exact mean, rounded once. A sum of doubles can overflow or cancel, and D3's `fsum` drops
+ * terms if their magnitudes are too many.
  */
-export const isDivisible = (min: number, max: number): boolean =>
-  max - min > Math.max(Math.abs(max) * 1e-13, 1e-300) && Number.isFinite(max - min);
-
-/** The smallest step of 1, 2 or 5 times a power of ten that is at least the argument. */
-export function roundStep(min: number): number {
-  const power = 10 ** Math.floor(Math.log10(min));
-  return (
-    [1, 2, 5, 10].map((factor) => factor * power).find((step) => step >= min * 0.999_999) ??
-    10 * power
-  );
-}
-
-/** Removes floating-point noise, as in 0.1 + 0.2. */
-export const roundOff = (value: number): number => Number(value.toPrecision(15));
-
-/** Minimum, median, maximum and mean; null if there are no finite values. */
-export function statisticsOf(
-  values: ArrayLike<number>,
-): { min: number; median: number; max: number; mean: number } | null {
-  const sorted = Float64Array.from(
-    Array.from(values).filter((value) => Number.isFinite(value)),
-  ).sort();
-  if (sorted.length === 0) return null;
-  const mean = sorted.reduce((sum, value) => sum + value, 0) / sorted.length;
-  const half = sorted.length >> 1;
-  const median = sorted.length % 2 === 1 ? sorted[half]! : (sorted[half - 1]! + sorted[half]!) / 2;
-  return { min: sorted[0]!, median, max: sorted.at(-1)!, mean };
+function meanOf(values: Float64Array): number {
+  const words = new DataView(values.buffer, values.byteOffset, values.byteLength);
+  const sumsByExponent = new Map<number, bigint>();
+  for (let i = 0; i < values.length; i++) {
+    const exponent = Math.max(1, (words.getUint16(8 * i + 6, true) >> 4) & 0x7ff);
+    const significand = BigInt((values[i]! / 2 ** (exponent - 1023)) * 2 ** 52);
+    sumsByExponent.set(exponent, (sumsByExponent.get(exponent) ?? 0n) + significand);
+  }
+  // The unit is the smallest double, 2^-1074, which is 5^1074 × 10^-1074.
+  let total = 0n;
+  for (const [exponent, sum] of sumsByExponent) total += sum << BigInt(exponent - 1);
+  return Number(`${(total * 5n ** 1074n * 10n ** 30n) / BigInt(values.length)}e-1104`);
 }

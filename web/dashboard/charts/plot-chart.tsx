@@ -3,36 +3,21 @@ import { useEffect, useRef } from 'react';
 import './repair-language.ts';
 import uPlot from 'uplot';
 import 'uplot/dist/uPlot.min.css';
-import { formatSignificant } from '../../data/text/format.ts';
-import { isDivisible } from './histogram.ts';
+import { labelPixels, layoutOf, ticksAcross, ticksOf } from './chart-layout.ts';
+import type { ChartData, ChartLayout, Tick } from './chart-layout.ts';
 
-export interface PlotSeries {
-  readonly name: string;
-  /** As long as `x`; NaN marks a gap. */
-  readonly y: ArrayLike<number>;
-  /** A CSS custom property, such as '--tide'. */
-  readonly colour: string;
-  /** 'edge' is the boundary of a filled band. */
-  readonly kind: 'line' | 'area' | 'points' | 'bars' | 'edge';
-}
+export type { PlotSeries } from './chart-layout.ts';
 
-export interface PlotChartProps {
+export interface PlotChartProps extends ChartData {
   readonly label: string;
-  readonly x: ArrayLike<number>;
-  readonly series: readonly PlotSeries[];
-  /** Indices of two series between which the area is filled. */
-  readonly bands?: readonly (readonly [upper: number, lower: number])[];
-  readonly xLabel: string;
-  readonly yLabel: string;
   readonly height: number;
-  /** The vertical axis begins at zero. */
-  readonly zero?: boolean;
-  readonly mark?: number | null;
   readonly formatX?: (x: number) => string;
 }
 
-/** Significant digits of axis labels. */
-const axisDigits = 6;
+/** uPlot fails on very small and very large ranges, so it gets only positions from 0 to 1. */
+interface Drawn extends ChartLayout {
+  readonly props: PlotChartProps;
+}
 
 export function PlotChart(props: PlotChartProps) {
   const host = useRef<HTMLDivElement>(null);
@@ -47,19 +32,25 @@ export function PlotChart(props: PlotChartProps) {
     height,
     props.zero,
     props.mark,
+    x.length > 1,
   ]);
   const latest = useRef(props);
+  const drawn = useRef<Drawn | null>(null);
   useEffect(() => {
     latest.current = props;
   });
+  useEffect(() => {
+    drawn.current = { ...layoutOf(latest.current), props: latest.current };
+    chart.current?.setData(dataOf(drawn.current));
+  }, [x, series, shape]);
   useEffect(() => {
     const element = host.current!;
     const dark = matchMedia('(prefers-color-scheme: dark)');
     const draw = () => {
       chart.current?.destroy();
       chart.current = new uPlot(
-        optionsOf(latest.current, element),
-        dataOf(latest.current),
+        optionsOf(() => drawn.current!, element),
+        dataOf(drawn.current!),
         element,
       );
     };
@@ -76,32 +67,37 @@ export function PlotChart(props: PlotChartProps) {
       chart.current = null;
     };
   }, [shape, height]);
-  useEffect(() => {
-    chart.current?.setData(dataOf(latest.current));
-  }, [x, series]);
   return <div ref={host} className={`plot plot-${height}`} role="img" aria-label={label} />;
 }
 
-const dataOf = ({ x, series }: PlotChartProps): uPlot.AlignedData => [
-  Float64Array.from(x),
-  // uPlot represents a gap as null; NaN would stretch the axis.
-  ...series.map(({ y }) => Array.from(y, (value) => (Number.isFinite(value) ? value : null))),
+const dataOf = ({ xPositions, yScale, props }: Drawn): uPlot.AlignedData => [
+  xPositions,
+  // uPlot represents a gap as null.
+  ...props.series.map(({ y }) =>
+    Array.from(y, (value) => (Number.isFinite(value) ? yScale.position(value) : null)),
+  ),
 ];
 
-function optionsOf(
-  { x: xs, series, bands, xLabel, yLabel, height, zero, mark, formatX }: PlotChartProps,
-  element: HTMLElement,
-): uPlot.Options {
+const ticksOption = (ticks: (plot: uPlot) => readonly Tick[]): uPlot.Axis => ({
+  splits: (plot) => ticks(plot).map(({ position }) => position),
+  values: (plot) => ticks(plot).map(({ label }) => label),
+  // uPlot omits an axis for which it finds no step of this size itself.
+  space: 1,
+});
+
+function optionsOf(drawn: () => Drawn, element: HTMLElement): uPlot.Options {
+  const { x: xs, series, bands, xLabel, yLabel, height, mark } = drawn().props;
+  const yTicks = () => ticksOf(drawn().yScale, Math.max(2, height / 60));
+  const yAxisPixels = () => labelPixels(yTicks()) + 18;
+  const xTicks = ({ width }: uPlot) =>
+    ticksAcross(drawn().xScale, width - yAxisPixels() - 50, drawn().props.formatX);
+  // A label is centred on its tick, so half of it may reach beyond the axis.
+  const overhang = (plot: uPlot) => labelPixels(xTicks(plot)) / 2;
   const style = getComputedStyle(element);
   const colour = (name: string) => style.getPropertyValue(name).trim();
   // Bars cover adjacent ranges, so they almost touch. A single bar is capped, or it would fill the
   // chart.
   const barPixelsMax = xs.length > 1 ? Infinity : 100;
-  const barWidth = series.some(({ kind }) => kind === 'bars')
-    ? xs.length > 1
-      ? xs[1]! - xs[0]!
-      : 1
-    : 0;
   const font = `12px ${style.fontFamily}`;
   const axis = {
     stroke: colour('--mute'),
@@ -115,39 +111,14 @@ function optionsOf(
     height,
     legend: { show: false },
     cursor: { points: { size: 6 }, drag: { x: false, y: false } },
+    padding: [10, overhang, 0, (plot) => Math.max(0, overhang(plot) - yAxisPixels() - 18)],
     scales: {
-      x: {
-        time: false,
-        range: (_, min, max) => {
-          if (barWidth > 0) return [min - barWidth / 2, max + barWidth / 2];
-          return min < max && !isDivisible(min, max) ? rangeOf(min, max, false) : [min, max];
-        },
-      },
-      y: {
-        range: (_, min, max) =>
-          rangeOf(Math.min(min, mark ?? min), Math.max(max, mark ?? max), zero === true),
-      },
+      x: { time: false, range: () => drawn().xRange },
+      y: { range: () => drawn().yRange },
     },
     axes: [
-      {
-        ...axis,
-        label: xLabel,
-        labelSize: 18,
-        size: 30,
-        // Formatted labels, such as '1 min 40 s', are wider than numbers.
-        ...(formatX && { space: 76 }),
-        values: (_, ticks) =>
-          ticks.map((tick) =>
-            formatX === undefined ? formatSignificant(tick, axisDigits) : formatX(tick),
-          ),
-      },
-      {
-        ...axis,
-        label: yLabel,
-        labelSize: 18,
-        size: 62,
-        values: (_, ticks) => ticks.map((tick) => formatSignificant(tick, axisDigits)),
-      },
+      { ...axis, ...ticksOption(xTicks), label: xLabel, labelSize: 18, size: 30 },
+      { ...axis, ...ticksOption(yTicks), label: yLabel, labelSize: 18, size: yAxisPixels },
     ],
     series: [
       {},
@@ -188,7 +159,7 @@ function optionsOf(
       draw: [
         (plot) => {
           if (mark === null || mark === undefined) return;
-          const y = plot.valToPos(mark, 'y', true);
+          const y = plot.valToPos(drawn().yScale.position(mark), 'y', true);
           const { ctx, bbox } = plot;
           ctx.save();
           ctx.strokeStyle = colour('--dusk');
@@ -203,13 +174,4 @@ function optionsOf(
       ],
     },
   };
-}
-
-/** An axis range with padding at both ends. Never empty. */
-function rangeOf(min: number, max: number, zero: boolean): [number, number] {
-  if (!Number.isFinite(min) || !Number.isFinite(max)) return [0, 1];
-  const low = zero ? Math.min(0, min) : min;
-  const high = isDivisible(low, max) ? max : max + (Math.abs(max) || 1);
-  const padding = (high - low) * 0.06;
-  return [zero && low === 0 ? 0 : low - padding, high + padding];
 }

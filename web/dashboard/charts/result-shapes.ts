@@ -1,4 +1,5 @@
 // Detects drawable shapes in results: bar charts, line charts, heat maps, tables, images and tiles.
+import { numberFormatFor } from '../formatting/numbers.ts';
 
 export type Pair = readonly [label: string, value: number];
 
@@ -232,6 +233,11 @@ export function heatMapOf(value: unknown): HeatMap | null {
         unit: textOf(fields.unit),
       }
     : null;
+}
+
+export function axisLabelsOf(axis: HeatMap['x']): string[] {
+  const format = numberFormatFor(axis.filter((value) => typeof value === 'number'));
+  return axis.map((value) => (typeof value === 'number' ? format(value) : value));
 }
 
 export function lineChartOf(value: unknown): LineChart | null {

@@ -1,7 +1,7 @@
 // Small shared components: badges, bars, peer names, empty states and skeletons.
 import { useId, type ReactNode } from 'react';
 import type { JobState } from '../../client/api/types.ts';
-import { count } from '../../data/text/format.ts';
+import { numberFormatFor } from '../formatting/numbers.ts';
 import { nameOf } from '../../kernel/lib/identity/generated-names.ts';
 import { hasNamesake } from '../formatting/namesakes.ts';
 import { useSnapshot } from '../shell/deps.ts';
@@ -87,7 +87,8 @@ export function BarChart({
   bars: readonly (readonly [string, number])[];
   note: string;
 }) {
-  const largest = Math.max(...bars.map(([, value]) => Math.abs(value)), 1e-9);
+  const largest = Math.max(...bars.map(([, value]) => Math.abs(value)), Number.MIN_VALUE);
+  const format = numberFormatFor(bars.map(([, value]) => value));
   const id = useId();
   return (
     <figure className="bars" aria-labelledby={id}>
@@ -109,8 +110,8 @@ export function BarChart({
                 rx={1}
               />
             </svg>
-            <span className="bars-value">
-              {Number.isInteger(value) ? count(value) : value.toPrecision(4)}
+            <span className="bars-value" title={String(value)}>
+              {format(value)}
             </span>
           </li>
         ))}

@@ -205,7 +205,7 @@ test('results are sorted, inspected, paged through and plotted', async () => {
   await card.shows('1 – 50 of 60');
 
   fireEvent.keyDown(await card.find('tablist'), { key: 'ArrowLeft' });
-  await card.shows(/min 0 · median 870.5 · mean 1\s170 · max 3\s481/);
+  await card.shows(/min 0 · median 870.5 · mean ≈1\s170.17 · max 3\s481/);
   await card.fill(/^Number to draw/, 'mixed');
   await card.shows('max 59');
   await card.click('Plot', 'tab');
@@ -250,7 +250,7 @@ test('a finished job shows how it was run, and is saved, shared and cloned', asy
   await net.settle(job.done);
   const page = openPage(net, submitter, `/jobs/${job.id}`);
   await page.shows(/took [\d.]+ s4 itemsseed moon/);
-  await page.part('region', 'Reduced result').shows(/sum9share0.3333/i);
+  await page.part('region', 'Reduced result').shows(/sum9share≈0.333333/i);
   await page.part('region', 'Result storage').shows('The results expire in 5 days.');
   await page.expand('Run details');
   await showsRows(page, 'Throughput and peers', [[`${donor.lull.self.name}idle`, '4', '2.0 s']]);

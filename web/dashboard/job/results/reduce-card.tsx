@@ -14,6 +14,7 @@ import {
 } from '../../charts/figures.tsx';
 import { count, plural, formatMultiline } from '../../../data/text/format.ts';
 import { pictureSize, reducedSummaryOf, tileOf } from '../../charts/result-shapes.ts';
+import { numberFormatFor } from '../../formatting/numbers.ts';
 import { decidedRanges } from '../../../client/api/decided-ranges.ts';
 
 type ReduceState =
@@ -145,6 +146,7 @@ function ReducedValue({ value }: { value: unknown }) {
         {formatMultiline(value)}
       </pre>
     );
+  const format = numberFormatFor(summary.figures.map(([, figure]) => figure));
   return (
     <>
       {summary.figures.length === 0 ? null : (
@@ -152,7 +154,7 @@ function ReducedValue({ value }: { value: unknown }) {
           {summary.figures.map(([label, figure]) => (
             <div key={label}>
               <dt>{label}</dt>
-              <dd>{Number.isInteger(figure) ? count(figure) : figure.toPrecision(4)}</dd>
+              <dd title={String(figure)}>{format(figure)}</dd>
             </div>
           ))}
         </dl>

@@ -1,8 +1,9 @@
 // Scatter plots and histograms of the numbers in a job's results.
 import { useMemo, useState } from 'react';
 import { colourOf, lineColours, Plot } from '../../charts/figures.tsx';
-import { duration, formatSignificant, plural } from '../../../data/text/format.ts';
-import { statisticsOf, histogramOf } from '../../charts/histogram.ts';
+import { duration, plural } from '../../../data/text/format.ts';
+import { distributionOf } from '../../charts/histogram.ts';
+import { histogramChartOf, Statistics } from '../../charts/histogram-figure.tsx';
 import type { PlotSeries } from '../../charts/plot-chart.tsx';
 import { SaveFigure } from '../../charts/save-figure.tsx';
 import { itemKey, tookKey, type NumericColumns } from './numeric-columns.ts';
@@ -19,8 +20,6 @@ interface PlotProps {
 const height = 320;
 /** From this many points on, a plot by item index is drawn as a line. */
 const pointsMax = 3_000;
-
-const formatValue = (value: number) => formatSignificant(value, 4);
 
 export function ResultsPlot({ columns, version, reading, name }: PlotProps) {
   const keys = [...columns.keys, tookKey];
@@ -105,26 +104,13 @@ export function ResultsHistogram({ columns, version, reading, name }: PlotProps)
   const keys = [...columns.keys, tookKey];
   const key =
     chosen !== null && keys.includes(chosen) ? chosen : (columns.computedKeys[0] ?? keys[0]!);
-  const { figures, bins, x, series } = useMemo(() => {
-    const values = columns.column(key);
-    const found = histogramOf(values);
-    const bars: PlotSeries = {
-      name: 'items',
-      y: found.map(({ count: items }) => items),
-      colour: '--tide',
-      kind: 'bars',
-    };
-    return {
-      figures: statisticsOf(values),
-      bins: found,
-      x: found.map(({ from, to }) => (from + to) / 2),
-      series: [bars],
-    };
+  const drawn = useMemo(() => {
+    const distribution = distributionOf(columns.column(key));
+    return (
+      distribution && { distribution, chart: histogramChartOf(distribution, columns.nameOf(key)) }
+    );
     // oxlint-disable-next-line react/exhaustive-deps -- the columns grow in place: `version` signals a change
   }, [columns, version, key]);
-  const labels = { xLabel: columns.nameOf(key), yLabel: 'items', zero: true };
-  const formatStatistic = (value: number) =>
-    key === tookKey ? duration(value) : formatValue(value);
   return (
     <div className="stack">
       <div className="between plot-choice">
@@ -138,25 +124,19 @@ export function ResultsHistogram({ columns, version, reading, name }: PlotProps)
             ))}
           </select>
         </label>
-        {figures === null ? null : (
-          <span className="sm mute">
-            min {formatStatistic(figures.min)} · median {formatStatistic(figures.median)} · mean{' '}
-            {formatStatistic(figures.mean)} · max {formatStatistic(figures.max)}
-          </span>
+        {drawn === null ? null : (
+          <>
+            <Statistics of={drawn.distribution} format={key === tookKey ? duration : undefined} />
+            <SaveFigure name={`${name} histogram`} draw={({ chartSvg }) => chartSvg(drawn.chart)} />
+          </>
         )}
-        <SaveFigure
-          name={`${name} histogram`}
-          draw={({ chartSvg }) => chartSvg({ x, series, ...labels })}
-        />
       </div>
-      {figures === null ? (
+      {drawn === null ? (
         <EmptyPlot reading={reading} />
       ) : (
         <Plot
-          label={`Histogram of ${columns.nameOf(key)}, in ${plural(bins.length, 'bin')}`}
-          x={x}
-          series={series}
-          {...labels}
+          label={`Histogram of ${columns.nameOf(key)}, in ${plural(drawn.chart.x.length, 'bin')}`}
+          {...drawn.chart}
           height={height}
         />
       )}

@@ -2,6 +2,7 @@ import { useEffect, useReducer, useState, type CSSProperties } from 'react';
 import { firstOutputIn } from '../../../kernel/lib/jobs/resume-notice.ts';
 import { hasEnded } from '../../../kernel/lib/jobs/terminal-states.ts';
 import type { Job } from '../../../client/api/types.ts';
+import { NumberCell } from '../../components/number-cell.tsx';
 import { EmptyState, PeerName, Skeleton } from '../../components/widgets.tsx';
 import { useSnapshot } from '../../shell/deps.ts';
 import { itemField } from '../../../data/text/csv/input-fields.ts';
@@ -248,13 +249,14 @@ const gridOf = (columns: readonly ResultColumn[]) =>
     '--width': `${322 + columns.length * columnPxMin}px`,
   }) as CSSProperties;
 
-/** Rounds numbers to six digits for comparison; the item's detail view shows them in full. */
 const cellText = (value: unknown) =>
-  typeof value === 'number' && !Number.isInteger(value)
-    ? String(Number(value.toPrecision(6)))
-    : value === undefined
-      ? ''
-      : formatInline(value, 120);
+  typeof value === 'number' ? (
+    <NumberCell value={value} />
+  ) : value === undefined ? (
+    ''
+  ) : (
+    formatInline(value, 120)
+  );
 
 /** Without `columns`, as on a phone, the input and the result have one cell each. */
 function Cells({
