@@ -4,6 +4,7 @@ import { splitLibrary } from '../samples/apps/app-sample.ts';
 import type { App, AppInfo } from '../../client/api/app-types.ts';
 import { withoutSourceMap } from '../../data/text/code/attached-source.ts';
 import { compileModule, writtenSourceOf } from '../../data/text/code/lazy-compiler.ts';
+import { ignoreEnterInFields } from '../components/form-behaviour.ts';
 import { ErrorMessage } from '../components/form-fields.tsx';
 import { Skeleton } from '../components/widgets.tsx';
 import { useCommand, useDeps } from '../shell/deps.ts';
@@ -70,7 +71,7 @@ function UpgradeForm({ app, compiled, text }: { app: App; compiled: boolean; tex
     });
   };
   return (
-    <form className="stack" onSubmit={upgrade}>
+    <form className="stack" onSubmit={upgrade} onKeyDown={ignoreEnterInFields}>
       <ProgramFields upgrading compiled={compiled} program={program} onChange={setProgram} />
       <div className="button-row">
         <button type="submit" className="btn" disabled={busy}>

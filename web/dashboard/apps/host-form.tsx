@@ -1,6 +1,7 @@
 // The form for hosting a new app.
 import { useState, type FormEvent } from 'react';
 import type { Apps } from '../../client/api/app-types.ts';
+import { ignoreEnterInFields } from '../components/form-behaviour.ts';
 import { compileModule } from '../../data/text/code/lazy-compiler.ts';
 import { formValuesOf, ErrorMessage } from '../components/form-fields.tsx';
 import { useCommand } from '../shell/deps.ts';
@@ -54,7 +55,7 @@ export function HostForm({
   return (
     <>
       <NoDonorNotice />
-      <form className="app-columns" onSubmit={host}>
+      <form className="app-columns" onSubmit={host} onKeyDown={ignoreEnterInFields}>
         <div className="card stack">
           <ProgramFields compiled={compiled} program={program} onChange={setProgram} />
         </div>

@@ -2,12 +2,11 @@ import type { JobSummary } from '../../kernel/protocol/contracts/ledger.ts';
 import { useState } from 'react';
 import { identityId } from '../../kernel/lib/ids.ts';
 import { gallery } from '../samples/gallery.ts';
-import { submissions, useSubmissions } from '../new-job/submit/submission-store.ts';
+import { PendingSubmission } from '../new-job/submit/submission-status.tsx';
 import { EmptyState, Skeleton } from '../components/widgets.tsx';
 import { useSnapshot } from '../shell/deps.ts';
 import { joinedMembers } from '../snapshot-store.ts';
 import { Heading, Link, navigate } from '../shell/router.tsx';
-import { Notice } from '../shell/shell.tsx';
 import { useHistory } from '../shell/use-history.ts';
 import { hasWorkersOf, displayStateOf } from '../components/display-state.ts';
 import { jobsHeadingOf } from './heading.ts';
@@ -49,7 +48,7 @@ export function JobsPage() {
           New job
         </button>
       </div>
-      <Submissions />
+      <PendingSubmission />
       <section className="card" aria-label="Your jobs">
         {isLoading ? (
           <Skeleton lines={4} label="Loading jobs" />
@@ -113,24 +112,5 @@ function NoJobs() {
         <Link to="/examples">from your own code</Link>
       </p>
     </EmptyState>
-  );
-}
-
-/** Jobs that are still being submitted, and so have no id or state yet. */
-function Submissions() {
-  const pending = useSubmissions();
-  return pending.map(({ key, name, step }) =>
-    step.kind === 'failed' ? (
-      <Notice key={key} tone="coral">
-        <b>{name}</b> could not be submitted: {step.message}{' '}
-        <button type="button" className="link" onClick={() => submissions.dismiss(key)}>
-          Dismiss
-        </button>
-      </Notice>
-    ) : (
-      <Notice key={key} tone="tide">
-        <b>{name}</b> is uploading. Keep this tab open until it is submitted.
-      </Notice>
-    ),
   );
 }

@@ -113,6 +113,56 @@ test('an upload shows its progress, and can be cancelled', async () => {
   expect(lull.jobs()).toEqual([]);
 });
 
+test('a submission stays in view through edits, and says how it ended', async () => {
+  const { lull, page } = await openForm('Edited');
+  let finishUpload!: () => void;
+  const ready = new Promise<void>((resolve) => (finishUpload = resolve));
+  const job = { id: 'a', subscribe: () => undefined, ready };
+  using map = vi.spyOn(lull, 'map').mockReturnValue(job as never);
+  await page.fill('Input', 'a');
+  await page.click('Submit job');
+  await page.shows('Submitting the job');
+  await page.fill('Name', 'Edited again');
+  await page.shows('Submitting the job');
+  expect(await page.find('button', 'Submit job')).toHaveProperty('disabled', true);
+  finishUpload();
+  await page.shows('Edited was submitted');
+  await page.click('Dismiss');
+  expect(map).toHaveBeenCalledOnce();
+});
+
+test('a section stays open while it is emptied, and opens for an error', async () => {
+  const { page } = await openForm('Sections');
+  await page.fillAll({ Input: 'a', Priority: '5' });
+  const priority = await page.field('Priority');
+  const section = priority.closest('details')!;
+  await page.fill('Priority', '');
+  await page.holds({ Priority: '' });
+  expect(section.open).toBe(true);
+  await page.fill('Priority', 'high');
+  section.open = false;
+  await page.click('Submit job');
+  await page.shows('The priority must be');
+  expect([section.open, document.activeElement]).toEqual([true, priority]);
+});
+
+test('a shared file that has changed on disk is named', async () => {
+  const { page } = await openForm('Changed');
+  const fail = () => Promise.reject(new DOMException('Permission problems', 'NotReadableError'));
+  const file = new File(['a'], 'rates.txt');
+  await page.fill('Input', 'a');
+  await page.chooseFiles('Shared files', file);
+  await page.find('button', 'Remove rates.txt');
+  Object.assign(file, {
+    arrayBuffer: fail,
+    slice: () => file,
+    stream: () => new ReadableStream({ pull: fail }),
+  });
+  await page.click('Submit job');
+  await page.shows('rates.txt cannot be read: it was moved or changed');
+  await page.click('Dismiss');
+});
+
 test('an input file belongs to its job, and is freed with it', async () => {
   const { net, lull, page } = await openForm('Freed');
   await page.fill('Input type', 'file');

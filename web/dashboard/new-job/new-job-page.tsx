@@ -1,8 +1,9 @@
 // The New job page: lays out the form, validates it, and submits it.
 import { markedLink } from '../../kernel/lib/identity/private-link.ts';
-import { useRef, useState, type FormEvent } from 'react';
+import { useEffect, useRef, useState, type FormEvent } from 'react';
 import { flushSync } from 'react-dom';
 import { takesOption } from '../../client/api/runtimes.ts';
+import { ignoreEnterInFields, revealErrors } from '../components/form-behaviour.ts';
 import { Checkbox } from '../components/form-fields.tsx';
 import { JobsBreadcrumb } from '../components/jobs-breadcrumb.tsx';
 import { useDeps } from '../shell/deps.ts';
@@ -19,7 +20,8 @@ import { CheckingField } from './checking/checking-field.tsx';
 import { OptionFields } from './form/option-fields.tsx';
 import { PurposeField } from './form/purpose-field.tsx';
 import { SamplePicker } from './form/sample-picker.tsx';
-import { submissions, useSubmissionOf, type Submission } from './submit/submission-store.ts';
+import { SubmissionStatus } from './submit/submission-status.tsx';
+import { isUnderWay, submissions, useSubmission } from './submit/submission-store.ts';
 import { TrialBar, type Trial } from './trial/trial-bar.tsx';
 import { useDraftEditing, type FormMessage } from './form/use-draft-editing.ts';
 import { ArgumentsAndReduceFields } from './form/arguments-and-reduce-fields.tsx';
@@ -35,23 +37,27 @@ export function NewJobPage() {
   const { errors, setErrors, message, setMessage, change, fill, fillSample, addFiles } =
     useDraftEditing();
   // A submission continues after the user leaves the page, and is picked up again on return.
-  const submission = useSubmissionOf(draft);
-  const isSubmitting = submission !== undefined && submission.step.kind !== 'failed';
+  const submission = useSubmission();
+  const isSubmitting = isUnderWay(submission);
   const form = useRef<HTMLFormElement>(null);
+  // A file may be dropped far below the banner that says why it was refused.
+  useEffect(() => {
+    if (message?.tone === 'coral')
+      form.current?.previousElementSibling?.scrollIntoView({ block: 'nearest' });
+  }, [message]);
 
   const check = async (written = draft) => {
     const checked = await compileDraft(written);
     // The fields must show their errors before the first of them can be found.
     flushSync(() => setErrors(checked.ok ? [] : checked.errors));
-    if (!checked.ok)
-      form.current?.querySelector<HTMLElement>('[aria-invalid=true], [data-wrong=true]')?.focus();
+    if (!checked.ok && form.current !== null) revealErrors(form.current);
     return checked;
   };
   const submit = async (event: FormEvent) => {
     event.preventDefault();
     const checked = await check();
     // A second click may have come while the compiler was loading.
-    if (!checked.ok || submissions.isUnderWay(draft)) return;
+    if (!checked.ok || submissions.isBusy()) return;
     draftStore.cancelFill();
     // Request persistent storage: a returning submitter is recognised by the identity stored in
     // this browser.
@@ -71,6 +77,7 @@ export function NewJobPage() {
     const isDone = draftStore.submitted(draft);
     // Do not navigate if the user has left the page or started another draft.
     if (isDone && location.pathname === newJobPath) navigate(`/jobs/${job.id}`);
+    if (isDone) submissions.dismiss();
   };
   const wrong = (field: string) => errors.find((error) => error.field === field)?.message;
 
@@ -94,7 +101,13 @@ export function NewJobPage() {
         onFill={(sample) => void fillSample(sample)}
       />
       <Banner held={held} message={message} />
-      <form ref={form} className="new-job" onSubmit={(event) => void submit(event)} noValidate>
+      <form
+        ref={form}
+        className="new-job"
+        onSubmit={(event) => void submit(event)}
+        onKeyDown={ignoreEnterInFields}
+        noValidate
+      >
         <CodeCard
           draft={draft}
           wrong={wrong}
@@ -135,13 +148,13 @@ export function NewJobPage() {
           </div>
         </div>
         <TrialBar draft={draft} onTried={setTrial} check={() => check(forTrial(draft))}>
-          {submission === undefined ? (
+          {submission === null ? (
             <p className="sm mute">
               Donors can read the job’s code and input. For confidential data, use{' '}
               <Link to="/settings">private networks</Link>.
             </p>
           ) : (
-            <SubmissionProgress submission={submission} />
+            <SubmissionStatus submission={submission} />
           )}
           <button type="submit" className="btn" disabled={isSubmitting}>
             Submit job
@@ -187,24 +200,5 @@ function Banner({
         discard it
       </button>
     </Notice>
-  );
-}
-
-function SubmissionProgress({ submission: { step, cancel } }: { submission: Submission }) {
-  if (step.kind === 'failed') return <Notice tone="coral">{step.message}</Notice>;
-  const share = step.kind === 'handing-over' ? (step.share ?? Number(!step.doing)) : 0;
-  return (
-    <div className="handover" aria-live="polite">
-      <span className="sm">
-        {step.kind === 'reading' ? 'Reading the input …' : step.doing || 'Submitting the job …'}{' '}
-        Keep this tab open.{' '}
-        <button type="button" className="link" onClick={cancel}>
-          Cancel
-        </button>
-      </span>
-      <div className="bar" aria-hidden="true">
-        <i className="tide" style={{ width: `${share * 100}%` }} />
-      </div>
-    </div>
   );
 }

@@ -2,6 +2,7 @@ import { useId, useState } from 'react';
 import { takesOption, type Runtime } from '../../../client/api/runtimes.ts';
 import { ChooseFiles, type PickedFile } from '../../components/choose-files.tsx';
 import { CopyButton } from '../../components/copy-button.tsx';
+import { Section } from '../../components/section.tsx';
 import { findObjectId } from '../../formatting/object-names.ts';
 import { userMessageOf, useDeps } from '../../shell/deps.ts';
 import { draftFileOf, sharedPathOf, type DraftFile } from '../draft/draft-files.ts';
@@ -60,10 +61,11 @@ export function SharedFilesField({
     });
   const shownError = error ?? (refused === '' ? undefined : refused);
   return (
-    <details className="field shared-files" open={files.length > 0 || error !== undefined}>
-      <summary>
-        {hasPackages ? 'Shared files and packages (optional)' : 'Shared files (optional)'}
-      </summary>
+    <Section
+      className="field shared-files"
+      title={hasPackages ? 'Shared files and packages (optional)' : 'Shared files (optional)'}
+      hasContent={files.length > 0 || error !== undefined}
+    >
       {files.length === 0 ? null : (
         <FileList
           files={files}
@@ -97,10 +99,7 @@ export function SharedFilesField({
           aria-describedby={`${id}-hint`}
           onChange={(event) => setReference(event.target.value)}
           onKeyDown={(event) => {
-            if (event.key !== 'Enter') return;
-            // Enter must not submit the job.
-            event.preventDefault();
-            void addObject();
+            if (event.key === 'Enter') void addObject();
           }}
         />
         {reference.trim() === '' ? null : (
@@ -116,7 +115,7 @@ export function SharedFilesField({
           <WithLinks text={shownError} />
         )}
       </span>
-    </details>
+    </Section>
   );
 }
 

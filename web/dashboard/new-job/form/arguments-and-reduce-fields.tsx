@@ -1,5 +1,6 @@
 import type { Runtime } from '../../../kernel/lib/jobs/runtimes.ts';
 import { hasPlaceholders } from '../../../data/text/json/editable-json.ts';
+import { Section } from '../../components/section.tsx';
 import { CodeField } from '../editor/code-field.tsx';
 import type { Draft } from '../draft/draft.ts';
 import { reduceEditorOf } from '../draft/runtime-forms.ts';
@@ -20,16 +21,11 @@ export function ArgumentsAndReduceFields({
   onChange: (change: Partial<Draft>) => void;
 }) {
   return (
-    <details
+    <Section
       className="field"
-      open={
-        draft.reduce !== '' ||
-        draft.args !== '' ||
-        wrong('Reduce') !== undefined ||
-        wrong('Arguments') !== undefined
-      }
+      title="Arguments and reduce step (optional)"
+      hasContent={draft.reduce !== '' || draft.args !== ''}
     >
-      <summary>Arguments and reduce step (optional)</summary>
       <CodeField
         label="Arguments"
         rows={2}
@@ -48,6 +44,6 @@ export function ArgumentsAndReduceFields({
         hint={reduceHint(draft.runtime)}
         onChange={(reduce) => onChange({ reduce })}
       />
-    </details>
+    </Section>
   );
 }

@@ -1,4 +1,5 @@
 // The optional fields of a job, and the options of a cloned job that have no field.
+import { Section } from '../../components/section.tsx';
 import type { Draft } from '../draft/draft.ts';
 import { optionFields } from '../draft/option-draft.ts';
 
@@ -12,10 +13,13 @@ export function OptionFields({
   onChange: (part: Partial<Draft>) => void;
 }) {
   const kept = Object.entries(draft.kept);
-  const isOpen = kept.length > 0 || optionFields.some(({ key }) => draft[key] !== '');
+  const hasContent = kept.length > 0 || optionFields.some(({ key }) => draft[key] !== '');
   return (
-    <details className="field" open={isOpen}>
-      <summary>Limits, priority, retention and seed (optional)</summary>
+    <Section
+      className="field"
+      title="Limits, priority, retention and seed (optional)"
+      hasContent={hasContent}
+    >
       <div className="option-fields">
         {optionFields.map(({ label, key, unit, placeholder, hint }) => {
           const error = wrong(label);
@@ -57,6 +61,6 @@ export function OptionFields({
           </button>
         </p>
       ))}
-    </details>
+    </Section>
   );
 }

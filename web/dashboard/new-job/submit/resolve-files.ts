@@ -7,6 +7,7 @@ import { objectId } from '../../../kernel/lib/ids.ts';
 import type { DashboardDeps } from '../../shell/deps.ts';
 import { codeOf, activeFilesOf, type Draft } from '../draft/draft.ts';
 import { withFiles, type DraftFile } from '../draft/draft-files.ts';
+import { explainFailure } from '../files/explain-failure.ts';
 
 /** @throws Error that names the missing packages and the remedy */
 export async function resolveDraftFiles(
@@ -100,7 +101,7 @@ export function useMissingPackages(draft: Draft, deps: DashboardDeps): string | 
     const check = () =>
       resolveDraftFiles(draft, deps).then(
         () => report(undefined),
-        (error: unknown) => report(error instanceof Error ? error.message : undefined),
+        async (error: unknown) => report(await explainFailure(error, draft)),
       );
     const timer = setTimeout(() => void check(), debounceMs);
     return () => {

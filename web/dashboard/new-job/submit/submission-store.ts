@@ -1,10 +1,12 @@
-// Tracks job submissions outside the form, so that they continue when the user navigates away.
+// Tracks the form's submission outside the form, so that it outlasts edits and navigation. There is
+// one at a time, so that a second press cannot make a second job.
 import { useStore } from 'zustand';
 import { createStore } from 'zustand/vanilla';
 import type { Job, JobSpec, Lull } from '../../../client/api/types.ts';
-import { userMessageOf } from '../../shell/deps.ts';
+import type { Draft } from '../draft/draft.ts';
 import type { DraftFile } from '../draft/draft-files.ts';
 import type { ValidatedInputs } from '../draft/input-draft.ts';
+import { explainFailure } from '../files/explain-failure.ts';
 import { fileOptionsOf } from './resolve-files.ts';
 import { resolveInputs, type InputResolvers } from './resolve-inputs.ts';
 
@@ -15,36 +17,34 @@ export type SubmissionStep =
    * preparation before that, or a large upload.
    */
   | { readonly kind: 'handing-over'; readonly doing?: string; readonly share?: number | undefined }
+  | { readonly kind: 'submitted'; readonly job: string }
   | { readonly kind: 'failed'; readonly message: string };
 
 export interface Submission {
-  readonly key: number;
   readonly name: string;
-  /** The draft being submitted, so that it is not submitted twice. */
-  readonly of: unknown;
   readonly step: SubmissionStep;
   readonly cancel: () => void;
 }
 
-const store = createStore<readonly Submission[]>(() => []);
-let nextKey = 1;
+export const isUnderWay = (submission: Submission | null): boolean =>
+  submission !== null && !['failed', 'submitted'].includes(submission.step.kind);
+
+const store = createStore<Submission | null>(() => null);
 
 /** Closing the tab now would lose data that only it has. */
 const warn = (event: BeforeUnloadEvent) => event.preventDefault();
-store.subscribe((pending) => {
-  const isActive = pending.some(({ step }) => step.kind !== 'failed');
-  if (isActive) globalThis.addEventListener('beforeunload', warn);
+store.subscribe((submission) => {
+  if (isUnderWay(submission)) globalThis.addEventListener('beforeunload', warn);
   else globalThis.removeEventListener('beforeunload', warn);
 });
 
-const setStep = (key: number, step: SubmissionStep) =>
-  store.setState((all) => all.map((each) => (each.key === key ? { ...each, step } : each)), true);
-const drop = (key: number) => store.setState((all) => all.filter((each) => each.key !== key), true);
+const setStep = (step: SubmissionStep) => store.setState((now) => now && { ...now, step }, true);
+const dismiss = () => store.setState(null, true);
 
 export const submissions = {
   /**
-   * Uploads and submits. Resolves to the job once the tab can be closed, or to null on failure; the
-   * reason stays in the submission's step until it is dismissed. `of` is the draft.
+   * Uploads and submits. Resolves to the job once the tab can be closed, or to null on failure. The
+   * submission stays, with how it ended, until it is dismissed or the next one starts.
    */
   async start(
     lull: Lull,
@@ -52,25 +52,18 @@ export const submissions = {
     spec: Omit<JobSpec, 'inputs'>,
     inputs: ValidatedInputs,
     files: () => Promise<readonly DraftFile[]>,
-    of: unknown,
+    draft: Draft,
   ): Promise<Job | null> {
-    const key = nextKey++;
     const controller = new AbortController();
     const { signal } = controller;
     const cancel = () => {
-      setStep(key, { kind: 'handing-over', doing: 'Cancelling …' });
+      setStep({ kind: 'handing-over', doing: 'Cancelling …' });
       controller.abort();
     };
-    store.setState(
-      (all) => [
-        ...all.filter(({ step }) => step.kind !== 'failed'),
-        { key, name: spec.name, of, step: { kind: 'reading' }, cancel },
-      ],
-      true,
-    );
+    store.setState({ name: spec.name, step: { kind: 'reading' }, cancel }, true);
     try {
       const report = (step: SubmissionStep) => {
-        if (!signal.aborted) setStep(key, step);
+        if (!signal.aborted) setStep(step);
       };
       // Report missing files before uploading anything.
       const shared = fileOptionsOf(await files());
@@ -83,20 +76,16 @@ export const submissions = {
           report({ kind: 'handing-over', doing: job.reason, share: job.uploadedShare }),
       );
       await job.ready;
-      drop(key);
+      setStep({ kind: 'submitted', job: job.id });
       return job;
     } catch (error) {
-      if (signal.aborted) drop(key);
-      else setStep(key, { kind: 'failed', message: userMessageOf(error) });
+      if (signal.aborted) dismiss();
+      else setStep({ kind: 'failed', message: await explainFailure(error, draft) });
       return null;
     }
   },
-  isUnderWay: (of: unknown): boolean =>
-    store.getState().some((each) => each.of === of && each.step.kind !== 'failed'),
-  dismiss: drop,
+  isBusy: (): boolean => isUnderWay(store.getState()),
+  dismiss,
 };
 
-export const useSubmissions = (): readonly Submission[] => useStore(store);
-/** The pending or failed submission of this draft, if any. */
-export const useSubmissionOf = (of: unknown): Submission | undefined =>
-  useStore(store, (all) => all.find((each) => each.of === of));
+export const useSubmission = (): Submission | null => useStore(store);

@@ -1,0 +1,25 @@
+import { useLayoutEffect, useRef, type ReactNode } from 'react';
+
+/** A collapsible part of a form. It opens when it gets content, but only its user closes it. */
+export function Section({
+  title,
+  hasContent,
+  className,
+  children,
+}: {
+  title: ReactNode;
+  hasContent: boolean;
+  className: string;
+  children: ReactNode;
+}) {
+  const section = useRef<HTMLDetailsElement>(null);
+  useLayoutEffect(() => {
+    if (hasContent) section.current!.open = true;
+  }, [hasContent]);
+  return (
+    <details ref={section} className={className}>
+      <summary>{title}</summary>
+      {children}
+    </details>
+  );
+}
