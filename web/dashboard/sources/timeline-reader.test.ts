@@ -21,7 +21,9 @@ function finishedJob(groups: number, rounds: number) {
         event: String(n),
         at: at + shardMs,
         tookMs: cores * shardMs,
-        failed: false,
+        group: String(n % groups),
+        round: 0,
+        failed: [],
       },
     ];
   }).flat();

@@ -48,9 +48,19 @@ test('a lease is drawn as its deliveries and its rest, in any order of arrival',
     lease: eventId('1'.repeat(64)),
     by: peerId(`${'2'.repeat(32)}-${'2'.repeat(16)}`),
   };
+  const group = groupId('3'.repeat(32));
   const changes: LeaseChange[] = [
-    { ...ids, kind: 'delivered', at: 4_000, ranges: [[0, 4]], tookMs: 8_000, failed: false },
-    { ...ids, kind: 'leased', at: 1_000, ranges: [[0, 10]], group: groupId('3'.repeat(32)) },
+    {
+      ...ids,
+      kind: 'delivered',
+      at: 4_000,
+      ranges: [[0, 4]],
+      group,
+      round: 0,
+      tookMs: 8_000,
+      failed: [],
+    },
+    { ...ids, kind: 'leased', at: 1_000, ranges: [[0, 10]], group },
     { ...ids, kind: 'revoked', at: 2_000, ranges: [[8, 10]] },
   ];
   expect(drawn(leaseTasks(changes, bounds))).toEqual(['computing 1000-4000', 'running 4000-10000']);

@@ -2,6 +2,9 @@
 import { encode, ExtData } from '@msgpack/msgpack';
 import { expect, test } from 'vitest';
 import { sized } from '../../../../e2e/harness/soak-size.ts';
+import { ledgerClient } from '../../../kernel/clients/ledger.ts';
+import { jobId } from '../../../kernel/lib/ids.ts';
+import { unwrap } from '../../../kernel/lib/outcome.ts';
 import { serviceCatalogue } from '../../../kernel/service-catalogue.ts';
 import { scriptedSandbox, type Scripted } from '../../../kernel/testing/scripted-sandbox.ts';
 import type { StartOptions } from '../../../kernel/testing/test-group.ts';
@@ -57,6 +60,28 @@ test.each([
   expect(healthy.started.length).toBeLessThan(8);
   await net.setLimits([healthy], { uploadMiBPerDay: 100 });
   expect(await net.settle(values)).toEqual(tripled(8));
+});
+
+test('a new coordinator does not let a faulty group confirm its own failures', async () => {
+  const net = await TestNetwork.open('handover', { groups: 0, size: 2, script: tripleIn(10_000) });
+  const home = [await net.join('submitter', false), await net.join('visitor', false)];
+  const healthy = await net.join('healthy', true);
+  await net.join('neighbour', false);
+  await addDonors(net, 1, { script: () => failing });
+  const { id } = await net.map(8);
+  await net.clock.advance(40_000);
+  await net.setLimits([healthy], { jobs: 'followed' });
+  const { peer } = unwrap(
+    await ledgerClient.getCoordinator(home[0]!.kernel.bus, { job: jobId(id) }),
+  ).body;
+  const coordinator = home.find(({ kernel }) => kernel.self.peer === peer)!;
+  await net.kill([coordinator]);
+  await net.join(coordinator.name, false);
+  await net.clock.advance(200_000);
+  expect(healthy.started.length).toBeLessThan(8);
+  await net.setLimits([healthy], { jobs: 'all' });
+  const { lull } = net.tabs.find(({ name }) => name === 'submitter')!;
+  expect(await net.settle(lull.find(id).then((job) => job.values()))).toEqual(tripled(8));
 });
 
 test.each([

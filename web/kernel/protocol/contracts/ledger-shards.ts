@@ -77,8 +77,10 @@ const leaseChangeSchema = v.variant('kind', [
   v.strictObject({
     kind: v.literal('delivered'),
     ...changeFields,
+    group: groupIdSchema,
+    round: natural,
     tookMs: amount,
-    failed: v.boolean(),
+    failed: fragmentsSchema,
   }),
 ]);
 export type LeaseChange = v.InferOutput<typeof leaseChangeSchema>;

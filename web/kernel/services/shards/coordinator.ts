@@ -73,6 +73,8 @@ export class ShardCoordinator {
     | { readonly at: number; readonly items: number; readonly taking: Promise<HomeCensus> }
     | undefined;
   #activeGroups = 0;
+  /** How many events of the root ledger the monitor has seen. */
+  #eventsRead = 0;
   /** Whether an idle and very fast group would get a shard. */
   hasWork = true;
 
@@ -197,7 +199,6 @@ export class ShardCoordinator {
           ...(nondeterministic && { unsteady: intersect(nondeterministic, [range]) }),
         },
       });
-      this.#monitor.onDelivery(delivery, failed, tookMs);
     });
   }
 
@@ -318,7 +319,6 @@ export class ShardCoordinator {
       workers,
       previous,
     });
-    this.#monitor.onLease(to, ranges);
   }
 
   async #undecided([from, end]: Range, round: number): Promise<Range[]> {
@@ -476,10 +476,28 @@ export class ShardCoordinator {
     );
   }
 
+  /**
+   * The monitor learns of leases and deliveries only from the ledger, so it also knows those of
+   * earlier coordinators.
+   */
+  async #readHistory(): Promise<void> {
+    for (;;) {
+      const page = { job: this.job, from: this.#eventsRead };
+      const { changes, next } = unwrap(
+        await ledgerClient.listLeaseChanges(this.host.context, page),
+      ).body;
+      if (next === page.from) return;
+      this.#eventsRead = next;
+      for (const change of changes) this.#monitor.onChange(change);
+    }
+  }
+
   #exclusively<T>(work: () => Promise<T>): Promise<T> {
     const result = this.#lock.then(() => {
       this.#isLocked = true;
-      return work().finally(() => (this.#isLocked = false));
+      return this.#readHistory()
+        .then(work)
+        .finally(() => (this.#isLocked = false));
     });
     this.#lock = result.catch(() => undefined);
     return result;

@@ -1,20 +1,21 @@
-// The coordinator's soft state: which groups are alive, and each lease's progress. Heartbeats
-// rebuild it after a failover.
+// The coordinator's soft state: which groups are alive, and each lease's progress. After a
+// failover, heartbeats rebuild the progress, and the root ledger's history each group's record.
 import { backoffMs } from '../../lib/async/backoff.ts';
 import { evictOldest } from '../../lib/collections/evict-oldest.ts';
 import type { EventId, GroupId } from '../../lib/ids.ts';
 import { countItems, intersect, union } from '../../lib/collections/range-list.ts';
 import { groupPeersMax, heartbeatTimeoutMs, itemAttemptsMax } from '../../limits.ts';
 import type { Clock } from '../../platform.ts';
-import type { RootStatus } from '../../protocol/contracts/ledger-shards.ts';
+import type { LeaseChange, RootStatus } from '../../protocol/contracts/ledger-shards.ts';
 import type { ShardReport } from '../../protocol/contracts/shards.ts';
 import { quorumOf, sharedFilesOf, type JobManifest } from '../../protocol/jobs/job-manifest.ts';
 import type { Range } from '../../protocol/schemas.ts';
-import { shardFragmentsMax, type Delivery, type Shard } from '../../protocol/jobs/shard.ts';
+import { shardFragmentsMax, type Shard } from '../../protocol/jobs/shard.ts';
 import { noTail, type Tail } from '../../protocol/jobs/stragglers.ts';
 import { shardMsMax, type GroupLeases, type LeaseLoad } from './planner.ts';
 
 type Lease = RootStatus['leases'][number];
+type Delivered = Extract<LeaseChange, { kind: 'delivered' }>;
 
 const groupsMax = 4_096;
 /** How long items that failed in a group are reserved for another group to confirm. */
@@ -106,9 +107,12 @@ export class LeaseMonitor {
     return [...this.#groups].flatMap(([id, { deliveredAt }]) => (deliveredAt > since ? [id] : []));
   }
 
-  onLease(to: GroupId, ranges: readonly Range[]): void {
-    const group = this.group(to);
-    group.leasedItems += countItems(ranges);
+  /** A change counts as made now, because its author's clock may be wrong. */
+  onChange(change: LeaseChange): void {
+    if (change.kind === 'delivered') this.#onDelivery(change);
+    if (change.kind !== 'leased') return;
+    const group = this.group(change.group);
+    group.leasedItems += countItems(change.ranges);
     group.leasedAt = this.clock.now();
   }
 
@@ -125,15 +129,11 @@ export class LeaseMonitor {
     return isAdopted ? intersect(shard.open, report?.unstarted ?? []) : shard.open;
   }
 
-  onDelivery(
-    { lease, groups, ranges, round }: Delivery,
-    failed: readonly Range[],
-    tookMs: number,
-  ): void {
+  #onDelivery({ lease, group: id, ranges, round, failed, tookMs }: Delivered): void {
     const now = this.clock.now();
     const state = this.#leases.get(lease);
     if (state !== undefined) state.deliveredAt = state.movedAt = now;
-    const group = this.group(groups[0]!);
+    const group = this.group(id);
     group.deliveredItems += countItems(ranges) - countItems(failed);
     if (countItems(failed) < countItems(ranges)) group.itemMs = tookMs / countItems(ranges);
     group.timeouts = 0;

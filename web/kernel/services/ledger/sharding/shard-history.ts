@@ -1,5 +1,5 @@
-// Read-only views of a root ledger's leases and deliveries, for statements, overviews and
-// timelines.
+// Read-only views of a root ledger's leases and deliveries, for the coordinator, and for
+// statements, overviews and timelines.
 import type { EventId } from '../../../lib/ids.ts';
 import { FaultError, unwrap } from '../../../lib/outcome.ts';
 import { intersect, subtract, union } from '../../../lib/collections/range-list.ts';
@@ -21,7 +21,8 @@ export function leaseChanges(root: JobLog, from: number): { changes: LeaseChange
     if (body.kind === 'revoked')
       return [{ kind: 'revoked', event, by, at, lease: body.lease, ranges: body.ranges }];
     if (body.kind !== 'computed' || body.shard === undefined) return [];
-    const { range, shard, tookMs, failed } = body;
+    const { range, round, shard, tookMs, failed } = body;
+    const ranges = subtract([range], shard.gaps);
     return [
       {
         kind: 'delivered',
@@ -29,9 +30,11 @@ export function leaseChanges(root: JobLog, from: number): { changes: LeaseChange
         by,
         at,
         lease: shard.lease,
-        ranges: subtract([range], shard.gaps),
+        ranges,
+        group: shard.groups[0]!,
+        round,
         tookMs,
-        failed: failed.length > 0,
+        failed: intersect(ranges, failed),
       },
     ];
   });
