@@ -1,6 +1,8 @@
 // A donor's daily limits on traffic. Full kernels on a virtual clock.
 import { expect, test } from 'vitest';
+import { ledgerClient } from '../../../kernel/clients/ledger.ts';
 import { resourcesClient } from '../../../kernel/clients/resources.ts';
+import { jobId } from '../../../kernel/lib/ids.ts';
 import { unwrap } from '../../../kernel/lib/outcome.ts';
 import { networkContract } from '../../../kernel/protocol/contracts/network.ts';
 import { resourcesContract } from '../../../kernel/protocol/contracts/resources.ts';
@@ -118,4 +120,41 @@ test('a keeper at its limit leaves the app even if nobody replaces it, and retur
   expect(unwrap(await resourcesClient.getState(bus)).body.today.downloadMiB).toBe(1);
   await allow(100);
   await clock.until(() => app.info!.members.length === 3, 120_000);
+});
+
+/** A job whose submitter has a group of two donors, with a second group at work on it. */
+async function shardedJob(seed: string) {
+  const script = (index: number) => ({
+    ms: 2_000,
+    value: bytesOf(`${index}`, 0.25).slice(0, 50_000),
+  });
+  const net = await TestNetwork.open(seed, { groups: 2, size: 3, script });
+  const job = await net.map(100);
+  const [user, home, away] = [net.tabs[0]!, net.tabs.slice(1, 3), net.tabs.slice(3)];
+  await net.eventually(() => away.every(({ started }) => started.length > 3));
+  const coordinatorAt = async ({ kernel }: Tab) =>
+    unwrap(await ledgerClient.getCoordinator(kernel.bus, { job: jobId(job.id) })).body.peer;
+  const exhaust = async (tabs: readonly Tab[]) => {
+    await net.setLimits(tabs, { uploadMiBPerDay: 0 });
+    await net.clock.advance(5_000);
+  };
+  return { net, job, user, home, away, coordinatorAt, exhaust };
+}
+
+test('donors at their limit hand a sharded job over to its submitter', async () => {
+  const { net, job, user, home, coordinatorAt, exhaust } = await shardedJob('coordinator');
+  expect(await coordinatorAt(user)).not.toBe(user.kernel.self.peer);
+  await exhaust(home);
+  for (const tab of [user, ...home]) expect(await coordinatorAt(tab)).toBe(user.kernel.self.peer);
+  await net.eventually(() => job.state === 'done');
+});
+
+test('a group at its limit gives up its shards, and another finishes them', async () => {
+  const { net, job, away, exhaust } = await shardedJob('bundles');
+  await exhaust(away);
+  const sentMiB = async () =>
+    (await Promise.all(away.map(linkMiB))).reduce((sum, { sent }) => sum + sent, 0);
+  const before = await sentMiB();
+  expect(await net.settle(job.values(), 180_000)).toHaveLength(100);
+  expect((await sentMiB()) - before).toBeLessThan(1);
 });

@@ -43,6 +43,8 @@ export const offerSchema = v.strictObject({
 });
 export type Offer = v.InferOutput<typeof offerSchema>;
 
+export const isOutOfTraffic = (offer: Offer | null): boolean => offer?.storage.downloadMiB === 0;
+
 /** Whether a copy of this size fits in what the member may still download today. */
 export const mayDownload = (offer: Offer | null, bytes: number): boolean =>
   bytes <= (offer?.storage.downloadMiB ?? Infinity) * 2 ** 20;

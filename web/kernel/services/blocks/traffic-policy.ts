@@ -21,12 +21,9 @@ export class TrafficPolicy {
     private readonly allowance: TrafficAllowance,
   ) {}
 
-  /**
-   * A result belongs to its job's submitter. Shard bundles are exempt, because no other member
-   * stands in for the one that delivers or verifies them.
-   */
-  isForOthers({ job, by, type }: ObjectOrigin): boolean {
-    return (job?.owner ?? by) !== this.self && type !== shardBundleType;
+  /** A result belongs to its job's submitter. */
+  isForOthers({ job, by }: ObjectOrigin): boolean {
+    return (job?.owner ?? by) !== this.self;
   }
 
   /** @throws FaultError if a member has sent another's data beyond the download limit */
@@ -34,14 +31,19 @@ export class TrafficPolicy {
     if (sender !== this.self && owner !== this.self) unwrap(this.allowance.approve('download'));
   }
 
-  /** Requests a part of an object from another peer. */
+  /**
+   * Requests a part of an object from another peer. A shard bundle is always requested, so that a
+   * home that is out of traffic can still verify the shards that it had leased.
+   */
   async fetch<T>(
     id: ObjectId,
     origin: ObjectOrigin,
     request: (isForOthers: boolean) => Promise<Outcome<T>>,
   ): Promise<Outcome<T>> {
     const isOwnRead = [...this.#ownReads].some(({ object }) => object === id);
-    const reply = await request(!isOwnRead && this.isForOthers(origin));
+    const reply = await request(
+      !isOwnRead && origin.type !== shardBundleType && this.isForOthers(origin),
+    );
     if (!reply.ok && reply.fault.subcode === 'traffic-limit')
       evictOldest(this.#withheld.add(id), withheldMax);
     return reply;

@@ -23,7 +23,7 @@ import type { Call, Handlers } from '../../service.ts';
 import { ShardCoordinator } from './coordinator.ts';
 import { JobDemand } from './job-demand.ts';
 import { heartbeatMsMin } from './job-session.ts';
-import { leaderOf, remoteTimeoutMs, type ShardsContext } from './shards-context.ts';
+import { leaderOf, mayServe, remoteTimeoutMs, type ShardsContext } from './shards-context.ts';
 import { inFairOrder } from './offer-order.ts';
 
 const callersMax = 64;
@@ -79,8 +79,15 @@ export class HomeGroup {
         this.#coordinatorOf(this.#requireHomeJob(adoption.job, call)).adopt(adoption),
     },
     deliveries: {
-      create: async ({ job, delivery }) => {
-        if (!takesDeliveries(this.#requireHomeJob(job))) return {};
+      create: async ({ job, delivery }, { from }) => {
+        const { context, members } = this.host;
+        const summary = this.#requireHomeJob(job);
+        if (!takesDeliveries(summary)) return {};
+        // A member's request is not passed on again, which prevents loops.
+        if (!mayServe(this.host, summary) && !members.some(({ peer }) => peer === from)) {
+          const options = { peer: await leaderOf(this.host, job), timeoutMs: slowTransferMsMax };
+          return unwrap(await shardsClient.deliver(context, { job, delivery }, options)).body;
+        }
         if (this.#verifications >= verificationsMax)
           throw new FaultError('overloaded', 'This tab is verifying too many deliveries.');
         this.#verifications++;
@@ -132,7 +139,8 @@ export class HomeGroup {
       if (isSharded) await this.#coordinatorOf(job).tick();
       const hasWork =
         (await this.demand.needsWorkers(job)) && (!isSharded || this.#coordinatorOf(job).hasWork);
-      if (hasWork || this.demand.expectsRounds(job)) needingWorkers.push(job.id);
+      if (mayServe(this.host, job) && (hasWork || this.demand.expectsRounds(job)))
+        needingWorkers.push(job.id);
     }
     for (const job of this.#coordinators.keys())
       if (!coordinated.has(job)) this.#coordinators.delete(job);
@@ -169,7 +177,8 @@ export class HomeGroup {
       const job = this.#requireHomeJob(heartbeat.job, call);
       const grant = await this.#coordinatorOf(job).heartbeat(
         heartbeat,
-        isOwnGroup ? job.sharding?.active === true : await this.demand.needsWorkers(job),
+        mayServe(this.host, job) &&
+          (isOwnGroup ? job.sharding?.active === true : await this.demand.needsWorkers(job)),
       );
       const isUnmet = heartbeat.wantsMore && grant.shards.every(({ lease }) => known.has(lease));
       if (!isUnmet || !job.open || !(await this.#changes(job, until))) return grant;

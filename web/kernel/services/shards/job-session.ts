@@ -15,7 +15,13 @@ import { reportsMax, type Grant } from '../../protocol/contracts/shards.ts';
 import type { Shard } from '../../protocol/jobs/shard.ts';
 import { assumeWilling, takeCensus, type WorkerCensus } from './worker-census.ts';
 import { ShardDeliverer, type CallHome } from './shard-delivery.ts';
-import { isRunning, remoteTimeoutMs, retryLater, type ShardsContext } from './shards-context.ts';
+import {
+  isRunning,
+  mayServe,
+  remoteTimeoutMs,
+  retryLater,
+  type ShardsContext,
+} from './shards-context.ts';
 import { needsShard, shardLatencyMs } from './planner.ts';
 import { callHome } from './call-home.ts';
 
@@ -276,7 +282,9 @@ export class ShardSession {
   }
 
   async #releaseStuck(summary: JobSummary, shards: readonly ShardStatus[]): Promise<void> {
-    if (this.#now - this.#repliedAt > abandonAfterMs && this.#failures > 10)
+    const isCutOff = this.#now - this.#repliedAt > abandonAfterMs && this.#failures > 10;
+    // An agent is out of traffic only if its whole group is, which can then deliver nothing.
+    if (isCutOff || !mayServe(this.host, summary))
       return this.#publish(shards.map(({ shard }) => ({ ...shard, open: [] })));
     const unloadable = shards.find((shard) => shard.unloadable !== '')?.unloadable;
     const isStalled =

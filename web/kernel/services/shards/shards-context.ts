@@ -24,6 +24,10 @@ export const remoteTimeoutMs = 12_000;
 export const isRunning = ({ state }: JobSummary): boolean =>
   state === 'queued' || state === 'running';
 
+/** Whether this tab's limits on traffic let it serve the job. They never stop the user's own. */
+export const mayServe = ({ context }: ShardsContext, { manifest }: JobSummary): boolean =>
+  !context.traffic.isExhausted || manifest.submitter === context.self.identity;
+
 /** The coordinator of a job. @throws FaultError */
 export async function leaderOf({ context }: ShardsContext, job: JobId): Promise<PeerId> {
   return unwrap(await ledgerClient.getCoordinator(context, { job })).body.peer;

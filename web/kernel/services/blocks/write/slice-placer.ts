@@ -44,7 +44,6 @@ export interface PutSettings {
 export interface SliceTerms extends Pick<PutSettings, 'expires' | 'softExpiry' | 'owner' | 'job'> {
   readonly urgency: Urgency;
   readonly upload?: string | undefined;
-  readonly type?: string;
 }
 
 export interface HashedSlice {
@@ -131,7 +130,7 @@ export class SlicePlacer {
   sendSlice(
     to: StoreMember,
     slice: HashedSlice,
-    { expires, softExpiry, owner, job, urgency, upload, type = '' }: SliceTerms,
+    { expires, softExpiry, owner, job, urgency, upload }: SliceTerms,
     manifest?: Uint8Array,
   ): Promise<Outcome<unknown>> {
     const body = {
@@ -152,7 +151,7 @@ export class SlicePlacer {
         peer: to.peer,
         buffers: [slice.bytes],
         timeoutMs,
-        isForOthers: this.traffic.isForOthers({ job, type, by: owner ?? this.bus.self.identity }),
+        isForOthers: this.traffic.isForOthers({ job, by: owner ?? this.bus.self.identity }),
       }),
     );
   }

@@ -26,16 +26,21 @@ export class LeaderElection {
 
   /**
    * A ledger takes a limited number of authors, so a job prefers members that have written to it
-   * before. Donors come before visitors.
+   * before. Donors come before visitors. A member that is out of traffic is the last resort, except
+   * for its own jobs.
    */
   #elect(log?: JobLog): PeerId {
     const others = this.members.others.filter(({ status }) => status === 'alive');
     const writers = [this.bus.self, ...others].filter(
       ({ identity, peer }) => log?.quotaError({ identity, actor: peer }) === undefined,
     );
+    const able = writers.filter(
+      ({ identity, peer }) =>
+        !this.members.outOfTraffic.has(peer) || identity === log?.manifest.submitter,
+    );
     const ranked = rankByRendezvous(
       `leader ${log?.id ?? ''}`,
-      writers.map(({ peer }) => peer),
+      (able.length > 0 ? able : writers).map(({ peer }) => peer),
     );
     // When donor churn is using up the ledger's author slots, the submitter's tab is the more
     // stable choice.

@@ -5,6 +5,7 @@ import type { Outcome } from '../../../lib/outcome.ts';
 import { ackStoresMin, ackWaitMs } from '../../../limits.ts';
 import type { Clock } from '../../../platform.ts';
 import type { Member } from '../../../protocol/contracts/membership.ts';
+import { isOutOfTraffic } from '../../../protocol/donors/offer.ts';
 
 /**
  * If acknowledgements take longer than this, the members that only got a one-way message are asked
@@ -19,6 +20,8 @@ export class LedgerMembers {
   #joinedAt = new Map<PeerId, number>();
   /** Members that have agreed to store data, this tab among them. */
   keepers: ReadonlySet<PeerId> = new Set();
+  /** Members that have reached a limit on traffic, this tab among them. */
+  outOfTraffic: ReadonlySet<PeerId> = new Set();
   /** Whether this tab replicates finished jobs, as donors and store nodes do. */
   keepsHistory = true;
 
@@ -31,6 +34,9 @@ export class LedgerMembers {
   replace(members: readonly Member[]): readonly Member[] {
     this.keepers = new Set(
       members.filter(({ offer }) => offer?.storage.keeps).map(({ peer }) => peer),
+    );
+    this.outOfTraffic = new Set(
+      members.filter(({ offer }) => isOutOfTraffic(offer)).map(({ peer }) => peer),
     );
     const before = this.#joinedAt;
     this.#others = members.filter((member) => member.peer !== this.self.peer);
