@@ -61,13 +61,11 @@ test('stores the receipts that are pending when the service stops, and those of 
 
 test('a run that ends while the receipts load adds to the stored receipt of its job', async () => {
   const storage = memoryStorage(seededRandom('receipts'));
-  await storage.write([{ table: 'meta', key: receiptsKey, value: [receipt(1, 2, 10)] }]);
-  const clock = new VirtualClock();
-  await clock.advance(1_000);
-  const store = new ReceiptStore(new Scope(clock), storage, () => undefined);
+  await storage.write([{ table: 'meta', key: receiptsKey, value: [receipt(1, 2, 1_000)] }]);
+  const store = new ReceiptStore(new Scope(new VirtualClock()), storage, () => undefined);
   void store.load();
   store.add(jobOf(1), run, committed);
-  expect(await store.list()).toMatchObject([{ firstAt: 10, parts: 3, items: 15, cpuMs: 300 }]);
+  expect(await store.list()).toMatchObject([{ firstAt: 900, parts: 3, items: 15, cpuMs: 300 }]);
 });
 
 test('a receipt begins when its first run began, so one core’s time fits into its span', async () => {
