@@ -2,11 +2,12 @@
 import { machineSize } from '../adapters/machine/machine-size.ts';
 import { ChoicesBackup } from '../adapters/profile/choices-backup.ts';
 import { hasStorage, removeStorage } from '../adapters/storage/idb-storage.ts';
-import { forgetName } from '../adapters/profile/name-store.ts';
+import { createNameStore, forgetName } from '../adapters/profile/name-store.ts';
 import { createNetworkStore } from '../adapters/profile/network-store.ts';
 import { forgetParticipation } from '../adapters/profile/participation.ts';
 import { createProfileReloader } from '../adapters/profile/reload-tabs.ts';
 import { identityIdOf, webDigest, type Identity } from '../adapters/profile/web-crypto.ts';
+import { forgetInvite } from '../dashboard/share/invite-memory.ts';
 import type { PendingInvite, ProfileSource } from '../dashboard/sources/profile-source.ts';
 import { forgetRosterMemory } from '../dashboard/sources/roster-memory.ts';
 import { bytesOfHex, hexOf } from '../kernel/lib/bytes/bytes.ts';
@@ -72,6 +73,8 @@ export function profileSettings(
   const reloader = createProfileReloader(reload);
   let network = store.current();
   const own = async () => unwrap(await identity);
+  const switchNames = async (to: string) =>
+    createNameStore().switchIdentity((await own()).signer.identity, to);
 
   let pending: PendingInvite | null = null;
   const listeners = new Set<() => void>();
@@ -157,6 +160,7 @@ export function profileSettings(
       forgetRosterMemory(of.network);
       forgetParticipation(of.network);
       forgetName(of.network);
+      forgetInvite(of.network);
       new ChoicesBackup(storeNameOf(of)).remove();
       unwrap(await removeStorage(storeNameOf(of)));
     },
@@ -180,11 +184,13 @@ export function profileSettings(
     identityOf: async (seed) => unwrap(await identityIdOf(seed)),
     bringIn: async (seed, to) => {
       unwrap(await (await own()).importSeed(seed));
+      await switchNames(unwrap(await identityIdOf(seed)));
       if (to !== undefined) unwrap(store.moveTo(to));
       reloader.moved();
     },
     become: async (other) => {
       unwrap(await (await own()).become(identityId(other)));
+      await switchNames(other);
       reloader.moved();
     },
     remove: async (other) => unwrap(await (await own()).remove(identityId(other))),

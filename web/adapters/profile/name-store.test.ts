@@ -17,6 +17,17 @@ test.each(['lab', undefined])('a name for all networks goes only to the heir %s'
   expect(store.own('public')).toEqual(withdrawn);
 });
 
+test('an imported identity does not get the name of the browser, which gets it back', () => {
+  const storage = storageOf(new Map([['lull-name', '{"v":1,"name":"Anna","at":5}']]));
+  const nextPage = () => createNameStore(storage);
+  nextPage().migrate('lab');
+  nextPage().switchIdentity('anna', 'bob');
+  expect(nextPage().own('lab')).toBeNull();
+  nextPage().choose('lab', 'Bob', 9);
+  nextPage().switchIdentity('bob', 'anna');
+  expect(nextPage().own('lab')?.name).toBe('Anna');
+});
+
 test('stores a name, orders names despite a clock set back, and ignores invalid data', () => {
   const items = new Map<string, string>();
   const storage = storageOf(items);

@@ -1,5 +1,6 @@
 // Stores the user's display names in localStorage, for all tabs of the profile. Each network has its
-// own, because a name that was given to friends is not meant for strangers.
+// own, because a name that was given to friends is not meant for strangers. So has each identity,
+// because a browser must not rename the owner of one that it imports.
 import * as v from 'valibot';
 import { failure, success, type Outcome } from '../../kernel/lib/outcome.ts';
 import { sanitizeDisplayName } from '../../kernel/lib/identity/sanitize-display-name.ts';
@@ -8,7 +9,14 @@ import { localStorageIfAllowed } from '../storage/site-data.ts';
 
 /** Releases up to 0.6.0 stored one name for all networks. */
 const sharedKey = 'lull-name';
-const keyOf = (network: string): string => `${sharedKey}~${network}`;
+const prefixOf = (network: string): string => `${sharedKey}~${network}`;
+/** Set once the browser has changed its identity. The keys of the first one's names do not name it. */
+const ownersKey = 'lull-name-owners';
+const ownersSchema = v.pipe(
+  v.string(),
+  v.parseJson(),
+  v.object({ first: v.string(), current: v.string() }),
+);
 const nameSchema = v.object({
   v: v.literal(1),
   name: v.pipe(v.string(), v.maxLength(200)),
@@ -32,11 +40,17 @@ export interface NameStore {
    * other networks get an empty, later name, which makes their members forget it.
    */
   migrate(heir: string | undefined): void;
+  /** Pages that load from now on have the names of `to`. */
+  switchIdentity(from: string, to: string): void;
 }
 
 export function createNameStore(
   storage: TextStorage | undefined = localStorageIfAllowed(),
 ): NameStore {
+  const parsedOwners = v.safeParse(ownersSchema, storage?.getItem(ownersKey));
+  const owners = parsedOwners.success ? parsedOwners.output : undefined;
+  const suffix = owners && owners.current !== owners.first ? `~${owners.current}` : '';
+  const keyOf = (network: string) => prefixOf(network) + suffix;
   const read = (key: string) => {
     try {
       const parsed = v.safeParse(nameSchema, JSON.parse(storage?.getItem(key) ?? 'null'));
@@ -58,7 +72,7 @@ export function createNameStore(
     }
   };
   const own = (network: string) => {
-    const shared = read(sharedKey);
+    const shared = suffix === '' ? read(sharedKey) : null;
     return read(keyOf(network)) ?? (shared && { name: '', at: shared.at + 1 });
   };
   return {
@@ -75,15 +89,25 @@ export function createNameStore(
       if (heir !== undefined) write(keyOf(heir), shared);
       write(sharedKey, { ...shared, name: '' });
     },
+    switchIdentity(from, to) {
+      try {
+        storage?.setItem(ownersKey, JSON.stringify({ first: owners?.first ?? from, current: to }));
+      } catch {
+        // The identity has already changed, so full storage must not keep the tabs from reloading.
+      }
+    },
   };
 }
 
-export const forgetName = (network: string): void =>
-  localStorageIfAllowed()?.removeItem(keyOf(network));
+export function forgetName(network: string): void {
+  const storage = localStorageIfAllowed();
+  for (const key of Object.keys(storage ?? {}))
+    if (key.startsWith(prefixOf(network))) storage?.removeItem(key);
+}
 
 /** Calls `listener` when another tab of the profile has chosen a name in `network`. */
 export function onNameChange(network: string, listener: () => void): void {
   addEventListener('storage', (event) => {
-    if (event.key === keyOf(network) || event.key === null) listener();
+    if (event.key === null || event.key.startsWith(prefixOf(network))) listener();
   });
 }

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { TestNetwork, tripleIn } from '../../client/sdk/testing/test-network.ts';
 import { showsRows } from '../testing/page-content.ts';
-import { openPage } from '../testing/test-page.ts';
+import { openPage, publicProfile } from '../testing/test-page.ts';
 
 test("own jobs are listed apart from other people's, with their state and progress", async () => {
   const net = await TestNetwork.open('list', { groups: 1, size: 2, script: tripleIn(500) });
@@ -96,4 +96,12 @@ test('jobs are sorted by a column, and filtered by their state', async () => {
   await lists(9, 2, 3, 4, 6, 7, 5, 10);
   await list.fill(/^Show/, 'paused');
   await lists(5, 10);
+});
+
+test('an imported identity without jobs is told that they may be in another network', async () => {
+  const net = await TestNetwork.open('imported', { groups: 1, size: 1 });
+  const tab = net.tabs[0]!;
+  const state = { identity: tab.lull.self.identity, persistent: true, others: ['ab'.repeat(32)] };
+  const profile = { ...publicProfile(tab), identity: async () => state };
+  await openPage(net, tab, '/jobs', { profile }).shows('This list covers only the public network');
 });

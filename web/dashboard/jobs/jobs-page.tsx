@@ -11,6 +11,7 @@ import { useHistory } from '../shell/use-history.ts';
 import { hasWorkersOf, displayStateOf } from '../components/display-state.ts';
 import { jobsHeadingOf } from './heading.ts';
 import { JobTable } from './job-table.tsx';
+import { OtherNetworkNote } from './other-network-note.tsx';
 import { useStorageUse } from './use-storage-use.ts';
 
 export function JobsPage() {
@@ -99,6 +100,7 @@ function OwnJobs({ jobs }: { jobs: readonly JobSummary[] }) {
 function NoJobs() {
   return (
     <EmptyState title="Try one of these, or write your own.">
+      <OtherNetworkNote />
       <div className="sample-links">
         {gallery.slice(0, 3).map((sample) => (
           <Link key={sample.id} to={`/jobs/new?sample=${sample.id}`} className="sample">

@@ -42,12 +42,15 @@ test('switching identity explains what happens to the old jobs and key', () => {
   );
 });
 
-test('switching network explains that donating stops and is chosen again', () => {
-  expect(networkSwitchMessages(null, network, true).join(' ')).toContain(
-    'This browser stops donating to the public network. Donating to Class 10b is a separate choice.',
+test('switching network says whether donating may start by itself', () => {
+  expect(networkSwitchMessages(null, network, { donating: true, isKnown: false }).slice(2)).toEqual(
+    [
+      'This browser stops donating to the public network.',
+      'It does not donate to Class 10b until you start that.',
+    ],
   );
-  expect(networkSwitchMessages(network, null, false).at(-1)).toBe(
-    'Donating to the public network is a separate choice.',
+  expect(networkSwitchMessages(network, null, { donating: false, isKnown: true }).slice(2)).toEqual(
+    [expect.stringMatching(/^If it was donating to the public network .* starts again at once/)],
   );
 });
 

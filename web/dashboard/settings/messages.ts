@@ -23,23 +23,25 @@ export function identitySwitchMessages(
       ? `Jobs of ${before} and their results stay in the network as before, but only ${before} can change them or accept their results.`
       : `${plural(unfinished, 'job')} of ${before} ${unfinished === 1 ? 'is' : 'are'} not finished. ${unfinished === 1 ? 'It continues' : 'They continue'} without you, and the results are kept as before; only ${before} can change them or accept the results.`,
     `The key of ${before} stays in this browser, under Settings, until you remove it. Clearing the browser’s data removes it too, so export it if it has jobs.`,
+    `An identity brings no private networks along. To see jobs of ${after} in one, open its invite link, or switch to it under Settings.`,
   ];
 }
 
 /**
  * The consequences of switching network. `donating` is whether this browser donates in the current
- * one.
+ * one, and `isKnown` whether it may have been in the other one.
  */
 export function networkSwitchMessages(
   from: SavedNetwork | null,
   to: SavedNetwork | null,
-  donating: boolean,
+  { donating, isKnown }: { donating: boolean; isKnown: boolean },
 ): readonly string[] {
   return [
     `All tabs of this browser reload in ${networkDisplayName(to)}, and lose any work that they have not sent yet.`,
     `The data that this browser stores for ${networkDisplayName(from)} stays on this disk, but nobody can fetch it from here until you come back. Your jobs there continue without you.`,
-    donating
-      ? `This browser stops donating to ${networkDisplayName(from)}. Donating to ${networkDisplayName(to)} is a separate choice.`
-      : `Donating to ${networkDisplayName(to)} is a separate choice.`,
+    ...(donating ? [`This browser stops donating to ${networkDisplayName(from)}.`] : []),
+    isKnown
+      ? `If it was donating to ${networkDisplayName(to)} when it last left, it starts again at once, with the limits that it had there.`
+      : `It does not donate to ${networkDisplayName(to)} until you start that.`,
   ];
 }

@@ -85,6 +85,10 @@ test('a network is created, left and forgotten only after a confirmation', async
   await card.click('Invite');
   await page.fillAll({ 'Your name': 'Ada', 'What you need help with': 'Bed nets' });
   await page.part('dialog').shows('&name=Lab&from=Ada&for=Bed%20nets');
+  await page.click('Close');
+  await page.stopsShowing('Copy invite link');
+  await card.click('Invite');
+  await page.holds({ 'What you need help with': 'Bed nets' });
   await card.click('Forget');
   expect(await confirm('Forget')).toEqual(['forget', club]);
   await card.click('Leave for the public network');

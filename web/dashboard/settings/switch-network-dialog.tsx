@@ -17,10 +17,11 @@ export function SwitchNetworkDialog({
 }) {
   const { profile } = useDeps();
   const donating = useSnapshot((snapshot) => snapshot.resources?.value.donating ?? false);
+  const isKnown = to === null || profile.networks().some(({ network }) => network === to.network);
   return (
     <ConfirmDialog title={title} action={action} yes={() => profile.moveTo(to)} onNo={onNo}>
       <ul className="confirm-words sm">
-        {networkSwitchMessages(profile.network, to, donating).map((line) => (
+        {networkSwitchMessages(profile.network, to, { donating, isKnown }).map((line) => (
           <li key={line}>{line}</li>
         ))}
       </ul>

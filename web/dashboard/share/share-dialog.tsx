@@ -13,6 +13,7 @@ import { Checkbox, Field } from '../components/form-fields.tsx';
 import { networkDisplayName } from '../formatting/network-names.ts';
 import { useDeps, useJobSummary } from '../shell/deps.ts';
 import { useLoaded } from '../shell/use-loaded.ts';
+import { recallInvite, rememberInvite } from './invite-memory.ts';
 import { LoopbackNotice } from './loopback-notice.tsx';
 import { QrCode } from './qr-code.tsx';
 import { usePageLink } from './use-page-link.ts';
@@ -76,13 +77,23 @@ export function PageLinkDialog({
   );
 }
 
-function useInviteOptions(network: SavedNetwork | null, purpose = network?.cause?.purpose ?? '') {
+/** Starts from the last invitation to the network, with the purpose of the job that is shared. */
+function useInviteOptions(network: SavedNetwork | null, jobPurpose?: string) {
   const { name } = useDeps();
-  return useState<InviteOptions>(() => ({
-    from: name.own(network?.network),
-    purpose: plainLine(purpose, purposeCharsMax),
-    inUse: false,
-  }));
+  const [options, setOptions] = useState<InviteOptions>(() => {
+    const last = network === null ? undefined : recallInvite(network.network);
+    const purpose = jobPurpose ?? last?.purpose ?? network?.cause?.purpose ?? '';
+    return {
+      from: last?.from ?? name.own(network?.network),
+      purpose: plainLine(purpose, purposeCharsMax),
+      inUse: last?.inUse ?? false,
+    };
+  });
+  const change = (next: InviteOptions) => {
+    setOptions(next);
+    if (network !== null) rememberInvite(network.network, next);
+  };
+  return [options, change] as const;
 }
 
 const InvitationFields = ({
