@@ -1,3 +1,4 @@
+import { fireEvent } from '@testing-library/dom';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { createNameStore } from '../../adapters/profile/name-store.ts';
 import { TestNetwork } from '../../client/sdk/testing/test-network.ts';
@@ -44,7 +45,8 @@ test('a name is optional, and is saved with the answer, for that network alone',
   const { page, moveTo } = await openInvitation();
   await page.fill(/^Your name/, ' Amira ');
   expect(createNameStore().own('lab')).toBeNull();
-  await page.click('Accept and donate');
+  // Enter submits the field's form.
+  fireEvent.submit((await page.field(/^Your name/)).form!);
   await page.eventually(() => expect(moveTo).toHaveBeenCalledOnce());
   expect(createNameStore().own('lab')?.name).toBe('Amira');
   expect(createNameStore().own('public')).toBeNull();

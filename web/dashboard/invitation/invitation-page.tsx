@@ -27,6 +27,7 @@ export function InvitationPage({ invitation }: { invitation: Invitation }) {
       name.choose(nameText, network.network);
     await profile.moveTo(network, answer);
   };
+  const mainAnswer = inUse ? 'in-use' : 'idle';
   const terms = useBrowserTerms(network.network, termsOf(invitation));
   const button = (label: string, className: string, answer?: InviteAnswer) => (
     <button
@@ -75,11 +76,13 @@ export function InvitationPage({ invitation }: { invitation: Invitation }) {
             on this disk, but nobody can fetch it until you switch back in Settings.
           </Notice>
         )}
-        <NameField text={nameText} onChange={setNameText} />
+        <NameField
+          text={nameText}
+          onChange={setNameText}
+          onEnter={() => busy || run(() => accept(mainAnswer))}
+        />
         <ErrorMessage>{error}</ErrorMessage>
-        {inUse
-          ? button('Accept and donate while I work', 'btn', 'in-use')
-          : button('Accept and donate', 'btn', 'idle')}
+        {button(inUse ? 'Accept and donate while I work' : 'Accept and donate', 'btn', mainAnswer)}
         <div className="other-answers sm">
           {inUse ? button('Donate only while I am away', 'link', 'away') : null}
           {button('Join without donating', 'link', known ? 'never' : undefined)}

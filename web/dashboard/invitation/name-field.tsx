@@ -5,11 +5,25 @@ import {
 } from '../../kernel/lib/identity/sanitize-display-name.ts';
 
 /** Asks for the name under which the others in the network see this machine. */
-export function NameField({ text, onChange }: { text: string; onChange: (text: string) => void }) {
+export function NameField({
+  text,
+  onChange,
+  onEnter,
+}: {
+  text: string;
+  onChange: (text: string) => void;
+  onEnter: () => void;
+}) {
   const id = useId();
   const isInvalid = text.trim() !== '' && sanitizeDisplayName(text) === '';
   return (
-    <div className="field">
+    <form
+      className="field"
+      onSubmit={(event) => {
+        event.preventDefault();
+        if (!isInvalid) onEnter();
+      }}
+    >
       <label htmlFor={id}>Your name, for the others to see (optional)</label>
       <input
         id={id}
@@ -26,6 +40,6 @@ export function NameField({ text, onChange }: { text: string; onChange: (text: s
           This looks blank or like someone else’s generated name, so it will not be used.
         </span>
       ) : null}
-    </div>
+    </form>
   );
 }
