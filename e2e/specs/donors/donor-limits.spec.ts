@@ -5,6 +5,7 @@ import { wakers } from '../../fixtures/attacks/wakers.ts';
 import { createAccessibilityChecker } from '../../harness/accessibility.ts';
 import { callApp } from '../../harness/app-load.ts';
 import { expect, submitRange, test, waitingCode } from '../../harness/cluster.ts';
+import { openFakeDeviceDonor } from '../../harness/fake-device.ts';
 import { donate } from '../../harness/profile.ts';
 
 type Interval = [from: number, until: number];
@@ -80,10 +81,52 @@ test('calls, whatever they leave behind, and items share one core and respect it
   expect(items[2]![0] - items[0]![0]).toBeGreaterThan(0.95 * 4 * 1_100);
 });
 
-test("the title shows the donor's activity; a discarded tab resumes and explains how to prevent discards", async ({
+/** The buttons stay where they are while the pointer's approach stops the work. */
+async function reachForButtons(page: Page): Promise<void> {
+  const buttons = ['Pause for an hour', 'Stop donating', 'View'].map((name) =>
+    page.getByRole('button', { name, exact: true }),
+  );
+  const boxes = () => Promise.all(buttons.map((button) => button.boundingBox()));
+  const before = await boxes();
+  const view = before[2]!;
+  await limit(page, { whenBusy: 'yield', idleAfterSeconds: 600 });
+  await page.mouse.move(view.x + view.width / 2, view.y + view.height / 2, { steps: 10 });
+  for (const status of ['Somebody is using this machine', 'was in use a moment ago']) {
+    await expect(page.getByText(status)).toBeVisible();
+    expect(await boxes()).toEqual(before);
+  }
+  await page.mouse.down();
+  await page.mouse.up();
+  await expect(page.getByRole('dialog', { name: 'Endless' })).toBeVisible();
+  await page.keyboard.press('Escape');
+  await expect(buttons[2]!).toBeFocused();
+}
+
+async function typeHours(page: Page): Promise<void> {
+  await page.getByText('More limits').click();
+  await page.getByLabel('Only in these hours').click();
+  for (const [label, keys] of [
+    ['From', '1130P'],
+    ['Until', '0930A'],
+  ] as const) {
+    await page.getByLabel(label, { exact: true }).click({ position: { x: 16, y: 16 } });
+    await page.keyboard.type(keys, { delay: 30 });
+  }
+  // The last key of the slider is followed at once by leaving the page.
+  await page.getByRole('slider', { name: 'Share of the time' }).press('ArrowLeft');
+  await page.getByRole('link', { name: 'Settings', exact: true }).press('Enter');
+  await expect
+    .poll(() => page.evaluate(() => globalThis.lull.metrics().resources.limits))
+    .toMatchObject({ schedule: [{ from: 23 * 60 + 30, until: 9 * 60 + 30 }], shareOfTime: 75 });
+}
+
+test("the title shows the donor's activity, its controls hold still, and a discarded tab resumes", async ({
   cluster,
 }) => {
-  const [{ page }, { page: user }] = await Promise.all([cluster.join(), cluster.join()]);
+  const [{ page }, { page: user }] = await Promise.all([
+    openFakeDeviceDonor(cluster),
+    cluster.join(),
+  ]);
   await expect(page.getByRole('region', { name: 'What happens on my machine' })).toContainText(
     'how much memory',
   );
@@ -93,6 +136,8 @@ test("the title shows the donor's activity; a discarded tab resumes and explains
   await expect(page).toHaveTitle('Ready · Donate · Lull');
   await submitRange(user, 'Endless', waitingCode(50), 100_000);
   await expect(page).toHaveTitle('Computing · Donate · Lull');
+  await reachForButtons(page);
+  await limit(page, { whenBusy: 'ignore' });
 
   // Simulates a discard, which a page sees as a reload with this flag.
   await page.addInitScript(() => Object.defineProperty(document, 'wasDiscarded', { value: true }));
@@ -103,11 +148,14 @@ test("the title shows the donor's activity; a discarded tab resumes and explains
   await expect(page).toHaveTitle('Computing · Donate · Lull', { timeout: 60_000 });
   await page.getByRole('button', { name: 'Pause for an hour' }).click();
   await expect(page).toHaveTitle('Paused · Donate · Lull');
+  await expect(page.getByRole('button', { name: 'Resume now' })).toBeFocused();
   const { look, wrong } = await createAccessibilityChecker(page);
   await look('after a discard');
   expect([...first.wrong, ...wrong]).toEqual([]);
   await page.getByRole('button', { name: 'Stop donating' }).click();
   await expect(page).toHaveTitle('Donate · Lull');
+  await expect(page.locator('main :focus')).toBeVisible();
+  await typeHours(page);
 });
 
 test('code is held at an allocation that exceeds the memory limit, and runs once that is raised', async ({

@@ -1,9 +1,8 @@
 // Senses whether the user is active in any program (Idle Detection API: Chromium, with permission).
+import { userIdleMs } from '../../kernel/protocol/donors/idle-reasons.ts';
 import { unsupportedSensor, type Sensor } from './sensor.ts';
 
 export type UserActivity = 'active' | 'away';
-/** The shortest time that the browser accepts. */
-const thresholdMs = 60_000;
 
 /** Subset of IdleDetector. */
 interface Detector extends Pick<EventTarget, 'addEventListener'> {
@@ -51,7 +50,7 @@ export function idleSensor(
       );
     };
     detector.addEventListener('change', check);
-    await detector.start({ threshold: thresholdMs, signal: ended.signal });
+    await detector.start({ threshold: userIdleMs, signal: ended.signal });
     check();
   };
   const follow = (permission: Permission) => {

@@ -137,6 +137,7 @@ test('a paused part shows its memory and its deadline, until the donor stops', a
 test('finishing first commits every item that has started', async () => {
   const { net, donor, job, isClaimed } = await donorAtWork('finish');
   const page = openPage(net, donor, '/');
+  await net.eventually(isClaimed);
   await page.click('Finish current parts, then stop');
   await page.find('button', 'Start donating');
   await net.eventually(async () => !(await isClaimed()), leaseMs / 4);
@@ -246,7 +247,9 @@ test('each limit reaches the kernel, and shows the value that the kernel has', a
   const card = page.part('region', 'Limits');
   await card.toggle('Even while I use this machine');
   await card.toggle('Also on battery');
-  expect(limits()).toMatchObject({ whenBusy: 'yield', onBattery: true, onMetered: false });
+  await page.eventually(() =>
+    expect(limits()).toMatchObject({ whenBusy: 'yield', onBattery: true, onMetered: false }),
+  );
   await card.toggle('Also on a metered connection');
   await card.toggle('Stay awake only while there is work');
   expect(limits()?.keepAwake).toBe('working');
@@ -268,16 +271,15 @@ test('each limit reaches the kernel, and shows the value that the kernel has', a
   }
 
   await card.toggle('Only in these hours');
-  // One at a time, because each change starts from the kernel's schedule.
-  await card.fillAll({ From: '20:30' });
-  await card.fillAll({ Until: '06:00' });
+  await card.fillAll({ From: '20:30', Until: '06:00' });
   await card.toggle('Sunday');
-  expect(limits()).toMatchObject({
-    onMetered: true,
-    schedule: [{ days: [1, 2, 3, 4, 5, 6], from: 1_230, until: 360 }],
-  });
+  const schedule = [{ days: [1, 2, 3, 4, 5, 6], from: 1_230, until: 360 }];
+  await page.eventually(() => expect(limits()).toMatchObject({ onMetered: true, schedule }));
   await card.toggle('Only in these hours');
-  expect(limits()?.schedule).toEqual([]);
+  await page.eventually(() => expect(limits()?.schedule).toEqual([]));
+  await card.toggle('Only in these hours');
+  await card.holds({ From: '20:30', Sunday: false });
+  await card.toggle('Only in these hours');
 
   // The test network has no relay.
   pageSnapshots().setState({
@@ -299,7 +301,7 @@ test('a donor can exclude strangers, and block a submitter from the history or a
   const page = openPage(net, donor, '/');
   const [history, dialog] = [page.part('region', 'Donation history'), page.part('dialog')];
   await page.toggle('Only my own and those of people I follow');
-  expect(limits()?.jobs).toBe('followed');
+  await page.eventually(() => expect(limits()?.jobs).toBe('followed'));
   await history.shows(`Triples${name}`);
   await history.click('View Triples');
   await dialog.click(`Follow ${name}`);
@@ -307,10 +309,16 @@ test('a donor can exclude strangers, and block a submitter from the history or a
   await page.eventually(() =>
     expect(limits()).toMatchObject({ follow: [identity], never: [identity] }),
   );
+  await history.click('View Triples');
+  await dialog.find('button', 'Allow their jobs or apps again');
+  await dialog.click('Close');
   await page.click(`Unfollow: ${name}`);
   await page.click(`Allow again: ${name}`);
   await page.toggle('Everybody’s jobs');
-  expect(limits()).toMatchObject({ jobs: 'all', follow: [], never: [] });
+  await page.eventually(() =>
+    expect(limits()).toMatchObject({ jobs: 'all', follow: [], never: [] }),
+  );
+  expect((await page.field('Everybody’s jobs')).closest('details')!.open).toBe(true);
 
   await history.click('View Triples');
   await dialog.click('Report this job');
@@ -332,6 +340,23 @@ test('the remedy beside a reason for waiting lets the work start', async () => {
   await page.eventually(() => expect(job.state).toBe('done'));
 });
 
+test('a donor is told that the waiting jobs need more memory', async () => {
+  const net = await TestNetwork.open('memory', { groups: 1, size: 1, viewers: 0 });
+  await net.setLimits(net.tabs, { memoryMiB: 256 });
+  await net.map(5, { limits: { memoryMiB: 1_024 } });
+  await openPage(net, net.tabs[0]!, '/').shows('need more than your maximum memory');
+});
+
+test('a blocked job that was deleted is not listed as a person', async () => {
+  const { net, donor, job } = await donorAtWork('deleted');
+  await net.setLimits([donor], { never: [job.id, 'ab'.repeat(32)] });
+  await net.settle(job.delete());
+  await net.clock.advance(30_000);
+  const page = openPage(net, donor, '/');
+  await page.find('button', 'Allow again: Triples');
+  await page.find('button', 'Allow again: abababab… (no longer here)');
+});
+
 test('a phone gets no advice about a desktop browser’s settings', async () => {
   using _agent = vi.spyOn(navigator, 'userAgent', 'get').mockReturnValue('Android Mobile');
   Object.assign(document, { wasDiscarded: true });
@@ -349,6 +374,11 @@ test('a slider shows a limit that a script has set between its steps', async () 
   await card.shows('Maximum storage12 MB');
   await card.fill(/^Maximum storage/, '1');
   await card.shows('Maximum storage128 MB');
+  // Leaving at once loses nothing.
+  await card.fill(/^Maximum storage/, '1');
+  await openPage(net, net.tabs[0]!, '/jobs').eventually(() =>
+    expect(limits()?.storageMiB).toBe(256),
+  );
 });
 
 test('the history names a submitter as they have chosen', async () => {
@@ -356,5 +386,8 @@ test('the history names a submitter as they have chosen', async () => {
   const [submitter, donor] = net.tabs as [Tab, Tab];
   await net.settle(namesClient.setOwnName(submitter.kernel.bus, { name: '<i>Ada', at: 1 }));
   await net.settle((await net.map(2)).done);
-  await openPage(net, donor, '/').part('region', 'Donation history').shows('“<i>Ada”');
+  const page = openPage(net, donor, '/');
+  await page.part('region', 'Donation history').shows('“<i>Ada”');
+  await page.click(/^View ./);
+  await page.part('dialog').shows(/Submitted by “<i>Ada”.*Follow “<i>Ada”/);
 });

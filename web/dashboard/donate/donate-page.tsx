@@ -1,35 +1,31 @@
 // The Donate page: what this tab is doing, its running parts, its history and its limits.
-import { useState } from 'react';
-import type { Running } from '../../kernel/protocol/contracts/executor.ts';
 import type { ResourceState } from '../../kernel/protocol/contracts/resources.ts';
 import { CauseCard } from './cause-card.tsx';
 import { LocalAppsCard } from './local-apps-card.tsx';
 import { ComputeAnywayButton } from '../job/actions/compute-anyway.tsx';
 import { canComputeAnyway } from '../job/status/waiting-reason.ts';
-import { SegmentedBar, EmptyState, PeerName, Skeleton } from '../components/widgets.tsx';
-import { Purpose } from '../components/job-purpose.tsx';
-import { TableHead } from '../components/table-head.tsx';
+import { HeldUnderPointer, Steady } from '../components/steady.tsx';
+import { Skeleton } from '../components/widgets.tsx';
 import { useCommand, useDeps, useNow, useSnapshot } from '../shell/deps.ts';
-import { Heading, Link } from '../shell/router.tsx';
+import { Heading } from '../shell/router.tsx';
 import { Notice } from '../shell/shell.tsx';
 import { isSecondTab } from '../snapshot-store.ts';
-import { bytes, duration, formatItemRange, plural } from '../../data/text/format.ts';
+import { bytes, duration, plural } from '../../data/text/format.ts';
 import { JobFilterCard } from '../moderation/job-filter-card.tsx';
 import { UnreachableNotice } from '../network/unreachable-notice.tsx';
 import { HandoverNotice } from './handover-notice.tsx';
 import { HistoryCard } from '../usage/history-card.tsx';
 import { LastHourChart } from './last-hour-chart.tsx';
-import { JobDialog } from '../moderation/job-dialog.tsx';
 import { LimitsCard } from './limits/limits-card.tsx';
 import { usableCores } from '../../kernel/protocol/contracts/usable-cores.ts';
 import { MemorySaverHint } from './memory-saver-notices.tsx';
 import { MemoryNote } from './memory-note.tsx';
 import { remedyOf } from './remedies.ts';
+import { RunningTable } from './running-table.tsx';
+import { StopButtons } from './stop-buttons.tsx';
 import { isMobile } from '../shell/is-mobile.ts';
 import { startDonating } from '../shell/start-donating.ts';
 import { donationStatusOf, secondTabHeading } from './donation-status.ts';
-
-const pauseMs = 3_600_000;
 
 export function DonatePage() {
   const resources = useSnapshot((snapshot) => snapshot.resources);
@@ -40,7 +36,7 @@ export function DonatePage() {
     running.some(({ phase }) => phase !== 'paused') ||
     typeof resources?.value.resumesInMs === 'number';
   const now = useNow(showsSeconds ? 1_000 : 30_000);
-  const { lull, durable, donor, profile } = useDeps();
+  const { lull, durable, profile } = useDeps();
   const { run, busy, error } = useCommand();
   const start = () => run(() => startDonating({ lull, durable }));
   if (resources === null) {
@@ -62,71 +58,34 @@ export function DonatePage() {
     waitingFor,
   );
   const on = resources.value.donating;
-  const paused = resources.value.reason.code === 'paused';
-  const working = running.some(({ phase }) => phase === 'running');
-  // Otherwise reaching for the button has already interrupted the parts that it would finish.
-  const runsWhileInUse =
-    resources.value.limits.coresInUse > 0 || resources.value.limits.whenBusy === 'ignore';
   return (
     <>
-      <div className="page-head">
-        <div>
-          <Heading title="Donate">{secondTab && !on ? secondTabHeading : status.heading}</Heading>
+      <div className="donate-head">
+        <Heading title="Donate">{secondTab && !on ? secondTabHeading : status.heading}</Heading>
+        {on ? (
+          <>
+            <StopButtons resources={resources.value} run={run} />
+            <Steady className="donate-status">
+              <p className="mute">{status.message}</p>
+              <HeldUnderPointer>
+                <RemedyLine resources={resources.value} />
+                <OwnJob resources={resources.value} />
+              </HeldUnderPointer>
+              <Reasons reasons={status.otherReasons} />
+              {running.length === 0 ? <UnreachableNotice /> : null}
+            </Steady>
+          </>
+        ) : (
           <p className="mute">
-            {secondTab && !on
+            {secondTab
               ? 'Only that tab can donate, and it does not respond. If this one does not take over within seconds, close the other.'
               : status.message}
           </p>
-          {on ? <RemedyLine resources={resources.value} /> : null}
-          {on ? <Reasons reasons={status.otherReasons} /> : null}
-          {on ? <OwnJob resources={resources.value} /> : null}
-        </div>
-        {on ? (
-          <div className="stop">
-            <button
-              className="btn ghost"
-              type="button"
-              disabled={busy}
-              onClick={() => run(() => lull.donate(false))}
-            >
-              Stop donating
-            </button>
-            {paused ? (
-              <button
-                className="link sm"
-                type="button"
-                disabled={busy}
-                onClick={() => run(() => donor.pause(0))}
-              >
-                Resume now
-              </button>
-            ) : (
-              <button
-                className="link sm"
-                type="button"
-                disabled={busy}
-                onClick={() => run(() => donor.pause(pauseMs))}
-              >
-                Pause for an hour
-              </button>
-            )}
-            {working && runsWhileInUse && !resources.value.finishing ? (
-              <button
-                className="link sm"
-                type="button"
-                disabled={busy}
-                onClick={() => run(() => lull.donate(false, undefined, { finish: true }))}
-              >
-                Finish current parts, then stop
-              </button>
-            ) : null}
-          </div>
-        ) : null}
+        )}
       </div>
       {error === '' ? null : <Notice tone="coral">{error}</Notice>}
       <HandoverNotice now={now} />
       <StorageErrorNotice />
-      {on && running.length === 0 ? <UnreachableNotice /> : null}
       {on || secondTab ? null : (
         <StartCard resources={resources.value} busy={busy} onStart={start} />
       )}
@@ -148,10 +107,10 @@ export function DonatePage() {
       <LocalAppsCard />
       <section className="card stack" aria-label="Running now">
         <h2>Running now</h2>
-        <div className="running">
+        <Steady className="running">
           <RunningTable />
           <MemoryNote />
-        </div>
+        </Steady>
         <SessionTotals secondTab={secondTab} />
       </section>
       {secondTab ? null : (
@@ -213,7 +172,7 @@ function OwnJob({ resources }: { resources: ResourceState }) {
   if (job === undefined || resources.workersAllowed > 0 || !canComputeAnyway(resources))
     return null;
   return (
-    <p className="sm">
+    <p className="remedy sm">
       <ComputeAnywayButton job={job.id} label={`Compute my “${job.manifest.name}” now`} />
     </p>
   );
@@ -257,124 +216,6 @@ function StartCard({
         Start donating
       </button>
     </section>
-  );
-}
-
-function RunningTable() {
-  const running = useSnapshot((snapshot) => snapshot.running);
-  const jobs = useSnapshot((snapshot) => snapshot.jobs);
-  const own = useSnapshot((snapshot) => snapshot.self?.identity);
-  const now = useNow(1_000, running.value.length > 0);
-  const [viewedId, setViewedId] = useState<string | null>(null);
-  const viewedJob = jobs?.find((each) => each.id === viewedId);
-  const dialog =
-    viewedJob === undefined ? null : (
-      <JobDialog key={viewedJob.id} job={viewedJob} onClose={() => setViewedId(null)} />
-    );
-  if (running.value.length === 0 && dialog === null) {
-    return (
-      <EmptyState title="No job is running in this tab.">
-        <p className="mute sm">
-          Have work to do? <Link to="/jobs/new">Submit a job</Link> of your own.
-        </p>
-      </EmptyState>
-    );
-  }
-  return (
-    <div className="scroll">
-      <table>
-        <TableHead
-          columns={[
-            'Job',
-            ['From', 'wide'],
-            ['Part', 'wide'],
-            'State',
-            ['Done', 'wide'],
-            { unseen: 'More' },
-          ]}
-        />
-        <tbody>
-          {running.value.slice(0, 8).map((run, i) => {
-            const job = jobs?.find((each) => each.id === run.job);
-            const share = run.items === 0 ? 0 : (run.finished + (run.progress ?? 0)) / run.items;
-            return (
-              <tr key={run.record}>
-                <td className="job-cell" title={job?.manifest.name}>
-                  {job === undefined ? (
-                    '…'
-                  ) : (
-                    <Link to={`/jobs/${run.job}`}>{job.manifest.name}</Link>
-                  )}
-                  {running.value.findIndex((each) => each.job === run.job) === i ? (
-                    <Purpose manifest={job?.manifest} />
-                  ) : null}
-                </td>
-                <td className="mute nowrap wide">
-                  {job === undefined ? (
-                    ''
-                  ) : job.manifest.submitter === own ? (
-                    'you'
-                  ) : (
-                    <PeerName identity={job.manifest.submitter} />
-                  )}
-                </td>
-                <td className="nowrap wide">{formatItemRange(run.range)}</td>
-                <td>
-                  <RunState run={run} ageMs={Math.max(0, now - running.atMs)} />
-                </td>
-                <td className="bar-cell wide">
-                  <SegmentedBar
-                    label={`${job?.manifest.name ?? 'job'}, ${formatItemRange(run.range)}`}
-                    value={share}
-                  />
-                </td>
-                <td className="num">
-                  {job === undefined ? null : (
-                    <button type="button" className="link sm" onClick={() => setViewedId(job.id)}>
-                      View
-                    </button>
-                  )}
-                </td>
-              </tr>
-            );
-          })}
-        </tbody>
-      </table>
-      {running.value.length > 8 ? (
-        <p className="mute sm">and {plural(running.value.length - 8, 'more part', 'more parts')}</p>
-      ) : null}
-      {dialog}
-    </div>
-  );
-}
-
-/** @param ageMs how long ago `run` was published */
-function RunState({
-  run: { phase, paused, throttled, loading, startedAgoMs },
-  ageMs,
-}: {
-  run: Running;
-  ageMs: number;
-}) {
-  if (throttled) return <>waiting for the processor</>;
-  if (phase === 'running') return <>started {duration(startedAgoMs + ageMs)} ago</>;
-  if (loading !== undefined)
-    return (
-      <>
-        loading {loading.what}
-        <div className="mute sm">
-          {bytes(loading.doneBytes)} of {bytes(loading.totalBytes)}
-        </div>
-      </>
-    );
-  if (paused === undefined) return <span className="mute">{phase}</span>;
-  return (
-    <>
-      paused, {bytes(paused.memoryMiB * 2 ** 20)}
-      <div className="mute sm">
-        dropped in {Math.max(1, Math.ceil((paused.dropsInMs - ageMs) / 60_000))} min
-      </div>
-    </>
   );
 }
 

@@ -150,6 +150,30 @@ describe('the Donate page', () => {
     );
   });
 
+  it('counts down only to a time at which work can resume', () => {
+    const busy = state({ state: 'constrained', workersAllowed: 0, resumesInMs: 0 });
+    expect(donationStatusOf(busy, [], 0, '').now.below).toBe('until that changes');
+    const { message, now } = donationStatusOf(
+      {
+        ...busy,
+        state: 'in use',
+        resumesInMs: 15_000,
+        signals: { ...busy.signals, person: 'active' },
+      },
+      [],
+      0,
+      '',
+    );
+    expect(message).toMatch(/^Work resumes 1 min.* here or in another program/);
+    expect(now.below).toBe('until nobody touches it');
+  });
+
+  it('does not promise that a touch stops the cores that may go on', () =>
+    expect(
+      donationStatusOf(state({ limits: { ...state({}).limits, coresInUse: 1 } }), [run], 0, '')
+        .message,
+    ).toMatch(/Up to 1 core may go on while you are here\.$/));
+
   it('reports finishing and sleeping', () => {
     const finishing = donationStatusOf(
       state({ state: 'stopped', finishing: true, reason: held('finishing') }),

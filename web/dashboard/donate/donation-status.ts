@@ -4,7 +4,7 @@ import type { ResourceState } from '../../kernel/protocol/contracts/resources.ts
 import { usableCores } from '../../kernel/protocol/contracts/usable-cores.ts';
 import { describeLoading } from '../../data/text/describe-activity.ts';
 import { percent, plural, formatWholeSeconds } from '../../data/text/format.ts';
-import { localReasonMessage } from '../../kernel/protocol/donors/idle-reasons.ts';
+import { localReasonMessage, userIdleMs } from '../../kernel/protocol/donors/idle-reasons.ts';
 import { countBusyCores } from '../sources/busy-cores.ts';
 import { donorWorkOf } from '../sources/donor-work.ts';
 
@@ -97,7 +97,10 @@ function mainStatus(
   const { state, limits, reason } = resources;
   const busy = countBusyCores(running);
   const max = usableCores(limits, resources.coresOfMachine);
-  const left = resources.resumesInMs === null ? null : Math.max(0, resources.resumesInMs - ageMs);
+  // A machine that is busy has no time to wait for, and reports 0.
+  const countdown = resources.resumesInMs
+    ? `resumes in ${formatWholeSeconds(Math.max(1_000, resources.resumesInMs - ageMs))}`
+    : undefined;
   switch (state) {
     case 'stopped': {
       const parts = running.filter(({ phase }) => phase === 'running').length;
@@ -118,7 +121,7 @@ function mainStatus(
         tone: 'dusk',
         now: {
           text: 'waiting',
-          below: left === null ? 'until that changes' : `resumes in ${formatWholeSeconds(left)}`,
+          below: countdown ?? 'until that changes',
         },
       };
     case 'off':
@@ -132,23 +135,15 @@ function mainStatus(
     case 'cooling': {
       if (resources.workersAllowed > 0) return statusWhileInUse(resources, busy, waitingFor);
 
-      const wait = limits.idleAfterSeconds * 1000;
-      const heading = 'Somebody is using this machine, so Lull waits';
-      // The same message while in use and just after, so that a touch moves nothing below it.
-      const isCause = left !== null && reason.code !== 'in-use';
+      // The browser counts input on this page too, so it delays work whichever reason is shown.
+      const seesAllInput = resources.signals.person === 'active';
+      const waitMs = Math.max(limits.idleAfterSeconds * 1000, seesAllInput ? userIdleMs : 0);
       return {
-        heading,
-        message:
-          left === null
-            ? reason.sentence
-            : `Work resumes ${formatWholeSeconds(wait)} after the last touch.`,
-        ...(isCause && { otherReasons: [reason.sentence] }),
+        heading: 'Somebody is using this machine, so Lull waits',
+        message: `Work resumes ${formatWholeSeconds(waitMs)} after the last touch${seesAllInput ? ', here or in another program' : ''}.`,
+        ...(reason.code !== 'in-use' && { otherReasons: [reason.sentence] }),
         tone: 'dusk',
-        now: {
-          text: 'waiting',
-          below:
-            left === null ? 'until nobody touches it' : `resumes in ${formatWholeSeconds(left)}`,
-        },
+        now: { text: 'waiting', below: (!seesAllInput && countdown) || 'until nobody touches it' },
       };
     }
     case 'idle': {
@@ -159,7 +154,7 @@ function mainStatus(
         busy > 0
           ? always
             ? `${computing}, even while this machine is in use, as you allow.`
-            : `${reason.code === '' ? 'Nobody is using this tab, so' : `${reason.sentence} Now`} ${computing}. Touch this page and ${busy === 1 ? 'it stops' : 'they stop'} instantly.`
+            : `${reason.code === '' ? 'Nobody is using this tab, so' : `${reason.sentence} Now`} ${computing}. ${effectOfTouch(busy, limits.coresInUse)}`
           : resources.workersAllowed === 0
             ? reason.sentence
             : `${reason.code === '' ? (always ? 'This machine is ready, even while it is in use.' : 'Nobody is using this tab, and it is ready.') : reason.sentence} ${waitingFor}`;
@@ -174,6 +169,11 @@ function mainStatus(
       };
     }
   }
+}
+
+function effectOfTouch(busy: number, coresInUse: number): string {
+  if (coresInUse > 0) return `Up to ${plural(coresInUse, 'core')} may go on while you are here.`;
+  return `Touch this page and ${busy === 1 ? 'it stops' : 'they stop'} instantly.`;
 }
 
 /** Busy because of other programs, not because of the user. */

@@ -1,14 +1,16 @@
 // A dialog that shows a job's submitter and code, and lets the donor follow, block or report.
 import { useState } from 'react';
-import { groupNameOf, nameOf } from '../../kernel/lib/identity/generated-names.ts';
+import { groupNameOf } from '../../kernel/lib/identity/generated-names.ts';
 import type { JobSummary } from '../../kernel/protocol/contracts/ledger.ts';
 import { followMax, neverMax, type Limits } from '../../kernel/protocol/contracts/resources.ts';
 import { Dialog } from '../components/dialog.tsx';
 import { JobCode } from '../components/job-code.tsx';
 import { Purpose } from '../components/job-purpose.tsx';
+import { PeerName } from '../components/widgets.tsx';
 import { useCommand, useDeps, useSnapshot } from '../shell/deps.ts';
 import { Link } from '../shell/router.tsx';
 import { Notice } from '../shell/shell.tsx';
+import { useLabelOf } from '../shell/use-label-of.ts';
 import { withId, withoutId } from './id-lists.ts';
 import { ReportForm } from './report-form.tsx';
 
@@ -22,6 +24,7 @@ export function JobDialog({ job, onClose }: { job: JobSummary; onClose: () => vo
     (snapshot) => snapshot.denied && snapshot.denied.operator !== null,
   );
   const ownGroup = useSnapshot((snapshot) => snapshot.group?.group);
+  const labelOf = useLabelOf();
   const [reporting, setReporting] = useState(false);
   const { submitter } = job.manifest;
   const change = (limit: Partial<Limits>, then: () => void = () => undefined) =>
@@ -31,17 +34,17 @@ export function JobDialog({ job, onClose }: { job: JobSummary; onClose: () => vo
     });
   const followed = limits?.follow.includes(submitter) === true;
   const blockable = [
-    [job.id, 'Never run this job'] as const,
-    [submitter, 'Never run their jobs or apps'] as const,
+    [job.id, 'this job'] as const,
+    [submitter, 'their jobs or apps'] as const,
     ...(job.home === ownGroup
       ? []
-      : [[job.home, `Never run jobs from group ${groupNameOf(job.home)}`] as const]),
+      : [[job.home, `jobs from group ${groupNameOf(job.home)}`] as const]),
   ];
   return (
     <Dialog wide title={job.manifest.name} onClose={onClose}>
       <p className="sm">
         <span className="mute">Submitted by </span>
-        {submitter === own ? 'you' : nameOf(submitter)}{' '}
+        {submitter === own ? 'you' : <PeerName identity={submitter} />}{' '}
         <span className="mute fingerprint">{submitter.slice(0, 16)}</span>{' '}
         <Link to={`/jobs/${job.id}`}>Open the job</Link>
       </p>
@@ -75,17 +78,21 @@ export function JobDialog({ job, onClose }: { job: JobSummary; onClose: () => vo
                     })
                   }
                 >
-                  {followed ? 'Unfollow' : 'Follow'} {nameOf(submitter)}
+                  {followed ? 'Unfollow' : 'Follow'} {labelOf(submitter)}
                 </button>
-                {blockable.map(([id, label]) => (
+                {blockable.map(([id, what]) => (
                   <button
                     key={id}
                     type="button"
                     className="btn ghost"
                     disabled={busy}
-                    onClick={() => change({ never: withId(limits.never, id, neverMax) }, onClose)}
+                    onClick={() =>
+                      limits.never.includes(id)
+                        ? change({ never: withoutId(limits.never, id) })
+                        : change({ never: withId(limits.never, id, neverMax) }, onClose)
+                    }
                   >
-                    {label}
+                    {limits.never.includes(id) ? `Allow ${what} again` : `Never run ${what}`}
                   </button>
                 ))}
                 {takesReports ? (

@@ -1,25 +1,19 @@
 // Lets the donor choose whose jobs run here: the follow list, the block list, and a summary of the
 // operator's deny list.
-import { isHex32 } from '../../kernel/lib/ids.ts';
-import { groupNameOf, nameOf } from '../../kernel/lib/identity/generated-names.ts';
+import { useState } from 'react';
 import type { Limits, ResourceState } from '../../kernel/protocol/contracts/resources.ts';
-import { useCommand, useDeps, useSnapshot } from '../shell/deps.ts';
+import { useSnapshot } from '../shell/deps.ts';
 import { Notice } from '../shell/shell.tsx';
+import { useEditedLimits } from '../shell/use-edited-limits.ts';
+import { useLabelOf } from '../shell/use-label-of.ts';
+import { useBlockedName } from './use-blocked-name.ts';
 import { withoutId } from './id-lists.ts';
 import { formatDenyListSummary, formatRefusedDenyList } from './deny-list-messages.ts';
 
 export function JobFilterCard({ resources }: { resources: ResourceState }) {
-  const { donor, lull } = useDeps();
-  const { run, error } = useCommand();
-  const jobs = useSnapshot((snapshot) => snapshot.jobs);
-  const { limits } = resources;
-  const change = (limit: Partial<Limits>) => run(() => donor.limit(limit));
-  const displayName = (id: string) =>
-    isHex32(id)
-      ? `the group ${groupNameOf(id)}`
-      : (jobs?.find((job) => job.id === id)?.manifest.name ??
-        lull.app(id).info?.name ??
-        nameOf(id));
+  const { limits, change, error } = useEditedLimits(resources.limits);
+  const labelOf = useLabelOf();
+  const blockedName = useBlockedName();
   const option = (value: Limits['jobs'], words: string) => (
     <label className="tick">
       <input
@@ -31,10 +25,12 @@ export function JobFilterCard({ resources }: { resources: ResourceState }) {
       {words}
     </label>
   );
-  // The card stays collapsed while the defaults apply.
   const hasChosen = limits.jobs !== 'all' || limits.follow.length + limits.never.length > 0;
+  // The first choice opens the card, and only the user closes it.
+  const [wasOpened, setOpened] = useState(hasChosen);
+  if (hasChosen && !wasOpened) setOpened(true);
   return (
-    <details className="card fold" open={hasChosen}>
+    <details className="card fold" open={wasOpened}>
       <summary>
         Whose jobs may run here <span className="mute">{hasChosen ? '' : 'everybody’s'}</span>
       </summary>
@@ -49,7 +45,7 @@ export function JobFilterCard({ resources }: { resources: ResourceState }) {
           empty="Nobody yet. Follow someone from a job that runs here to give them their own share of this machine."
           action="Unfollow"
           ids={limits.follow}
-          name={nameOf}
+          name={labelOf}
           remove={(id) => change({ follow: withoutId(limits.follow, id) })}
         />
         <IdList
@@ -57,7 +53,7 @@ export function JobFilterCard({ resources }: { resources: ResourceState }) {
           empty="Nothing yet. Anything you block with “Never run” is listed here."
           action="Allow again"
           ids={limits.never}
-          name={displayName}
+          name={blockedName}
           remove={(id) => change({ never: withoutId(limits.never, id) })}
         />
         <DenyListSummary />

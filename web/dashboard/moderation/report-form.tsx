@@ -7,10 +7,10 @@ import {
   reportCharsMax,
   type ReportReason,
 } from '../../kernel/protocol/operator/deny-list.ts';
-import { nameOf } from '../../kernel/lib/identity/generated-names.ts';
 import { Checkbox } from '../components/form-fields.tsx';
 import { useCommand, useDeps } from '../shell/deps.ts';
 import { Notice } from '../shell/shell.tsx';
+import { useLabelOf } from '../shell/use-label-of.ts';
 
 const reasons = Object.entries(reportReasons) as [ReportReason, string][];
 
@@ -30,7 +30,8 @@ export function ReportForm({
   const [blockSubmitter, setBlockSubmitter] = useState(false);
   /** null before sending, '' once delivered, otherwise why the report is pending. */
   const [sent, setSent] = useState<string | null>(null);
-  const submitter = nameOf(job.manifest.submitter);
+  const labelOf = useLabelOf();
+  const submitter = labelOf(job.manifest.submitter);
   const submit = (event: FormEvent) => {
     event.preventDefault();
     if (reason !== null)

@@ -10,7 +10,7 @@ export function useReceipts(): Polled<{
 }> {
   const { donor } = useDeps();
   const started = useSnapshot(({ self }) => self !== null);
-  // Reaching for a running job stops it, so refresh then: it can still be viewed in the history.
+  // A touch stops the work, and the donor then expects its receipts.
   const stopped = useSnapshot(({ running }) => running.value.length === 0);
   const load = useCallback(async () => {
     // Polled again once the kernel has started.

@@ -207,7 +207,7 @@ describe('a donor', () => {
     expect(await ann.committed(job)).toBeGreaterThan(before);
     expect([await ann.claims(), ann.sandbox.busy()]).toEqual([[], []]);
     const stopped = await ann.state();
-    expect(stopped.waitingFor).toBe('Somebody is using this machine, so Lull waits.');
+    expect(stopped.waitingFor).toBe('');
     // The next runs are stopped before they have a result.
     const started = ann.started.length;
     await clock.until(() => ann.started.length > started, 10_000);

@@ -1,7 +1,6 @@
-// The donor's limits. Each change is sent once the slider has settled, and the kernel stores it.
-import type { Limits, ResourceState } from '../../../kernel/protocol/contracts/resources.ts';
+// The donor's limits. Each change is sent at once, and the kernel stores it.
+import type { ResourceState } from '../../../kernel/protocol/contracts/resources.ts';
 import { usableCores, workersPerTabMax } from '../../../kernel/protocol/contracts/usable-cores.ts';
-import { useCommand, useDeps } from '../../shell/deps.ts';
 import { Notice } from '../../shell/shell.tsx';
 import { bytes, plural, formatWholeSeconds } from '../../../data/text/format.ts';
 import { Checkbox } from '../../components/form-fields.tsx';
@@ -10,6 +9,7 @@ import { ScheduleField } from './schedule-field.tsx';
 import { IdleDetectionField } from './idle-detection-field.tsx';
 import { KeepAwakeField } from './keep-awake-field.tsx';
 import { Slider } from './slider.tsx';
+import { useEditedLimits } from '../../shell/use-edited-limits.ts';
 import { WasmField } from './wasm-field.tsx';
 
 const mebibyte = 2 ** 20;
@@ -20,10 +20,8 @@ const waitSteps = [1, 2, 5, 10, 15, 30, 60, 120, 300, 600];
 const shareSteps = [10, 25, 50, 75, 100];
 
 export function LimitsCard({ resources }: { resources: ResourceState }) {
-  const { donor } = useDeps();
-  const { run, error } = useCommand();
-  const { limits, coresOfMachine, today } = resources;
-  const change = (limit: Partial<Limits>) => run(() => donor.limit(limit));
+  const { coresOfMachine, today } = resources;
+  const { limits, change, error } = useEditedLimits(resources.limits);
   const stepped = (
     label: string,
     usual: readonly number[],

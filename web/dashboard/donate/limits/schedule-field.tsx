@@ -1,3 +1,4 @@
+import { useState } from 'react';
 import type { Hours } from '../../../kernel/protocol/contracts/resources.ts';
 import { Checkbox } from '../../components/form-fields.tsx';
 import {
@@ -20,6 +21,7 @@ export function ScheduleField({
   onChange: (schedule: Hours[]) => void;
 }) {
   const [hours, ...others] = schedule;
+  const [switchedOff, setSwitchedOff] = useState<readonly Hours[]>([defaultHours]);
   const change = (next: Hours | undefined) => {
     if (next !== undefined) onChange([next, ...others]);
   };
@@ -29,25 +31,26 @@ export function ScheduleField({
       <Checkbox
         label="Only in these hours"
         on={hours !== undefined}
-        onChange={(on) => onChange(on ? [defaultHours] : [])}
+        onChange={(on) => {
+          if (!on) setSwitchedOff(schedule);
+          onChange(on ? [...switchedOff] : []);
+        }}
       />
       {hours === undefined ? (
         <span className="sm">at any time</span>
       ) : (
         <>
           <span className="span">
-            <input
-              type="time"
-              aria-label="From"
-              value={formatTimeOfDay(hours.from)}
-              onChange={(event) => change(withTime(hours, 'from', event.target.value))}
+            <TimeField
+              label="From"
+              minute={hours.from}
+              onChange={(from) => change({ ...hours, from })}
             />
             to
-            <input
-              type="time"
-              aria-label="Until"
-              value={formatTimeOfDay(hours.until)}
-              onChange={(event) => change(withTime(hours, 'until', event.target.value))}
+            <TimeField
+              label="Until"
+              minute={hours.until}
+              onChange={(until) => change({ ...hours, until })}
             />
           </span>
           <span className="days">
@@ -72,7 +75,28 @@ export function ScheduleField({
   );
 }
 
-function withTime(hours: Hours, which: 'from' | 'until', time: string): Hours | undefined {
-  const minute = parseTimeOfDay(time);
-  return minute === undefined ? undefined : { ...hours, [which]: minute };
+/** While it is edited, it shows what was typed, because setting its value discards a half-typed hour. */
+function TimeField({
+  label,
+  minute,
+  onChange,
+}: {
+  label: string;
+  minute: number;
+  onChange: (minute: number) => void;
+}) {
+  const [typed, setTyped] = useState<string | null>(null);
+  return (
+    <input
+      type="time"
+      aria-label={label}
+      value={typed ?? formatTimeOfDay(minute)}
+      onChange={({ target }) => {
+        setTyped(target.value);
+        const next = parseTimeOfDay(target.value);
+        if (next !== undefined) onChange(next);
+      }}
+      onBlur={() => setTyped(null)}
+    />
+  );
 }

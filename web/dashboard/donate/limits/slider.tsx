@@ -1,8 +1,6 @@
-import { useEffect, useState, type CSSProperties } from 'react';
+import { useEffect, useRef, useState, type CSSProperties } from 'react';
 
-const settleMs = 250;
-
-/** A slider that reports its value only once it has settled. */
+/** A slider that reports its value when it is released, and not the values that it passes. */
 export function Slider({
   label,
   value,
@@ -18,21 +16,24 @@ export function Slider({
   format: (value: number) => string;
   onChange: (value: number) => void;
 }) {
-  const [pending, setPending] = useState<number | null>(null);
+  const input = useRef<HTMLInputElement>(null);
+  const [dragged, setDragged] = useState<number | null>(null);
+  // React's `onChange` fires at every step of a drag, and the browser's own event only at its end.
   useEffect(() => {
-    if (pending === null) return;
-    const timer = setTimeout(() => {
-      onChange(pending);
-      setPending(null);
-    }, settleMs);
-    return () => clearTimeout(timer);
-    // oxlint-disable-next-line react/exhaustive-deps -- onChange is new at each render; only a new pending value counts
-  }, [pending]);
-  const shown = pending ?? value;
+    const slider = input.current!;
+    const release = () => {
+      setDragged(null);
+      onChange(Number(slider.value));
+    };
+    slider.addEventListener('change', release);
+    return () => slider.removeEventListener('change', release);
+  }, [onChange]);
+  const shown = dragged ?? value;
   return (
     <label className="slider">
       <span className="h2">{label}</span>
       <input
+        ref={input}
         type="range"
         style={
           {
@@ -44,7 +45,8 @@ export function Slider({
         step={1}
         value={shown}
         aria-valuetext={format(shown)}
-        onChange={(event) => setPending(Number(event.target.value))}
+        onInput={({ currentTarget }) => setDragged(Number(currentTarget.value))}
+        onBlur={() => setDragged(null)}
       />
       <span className="sm">{format(shown)}</span>
     </label>

@@ -3,6 +3,9 @@
 // returns a generic message.
 import { storeNodeReason } from './offer.ts';
 
+/** How long a browser reports its user as active after input in any program. It accepts no less. */
+export const userIdleMs = 60_000;
+
 interface ReasonMessages {
   /** On the machine itself. */
   readonly here: string;
@@ -59,8 +62,8 @@ const messages = {
     many: 'in use by their owner',
   },
   'in-use-elsewhere': {
-    here: 'Somebody is using other programs on this machine, so Lull waits.',
-    there: 'Somebody is using other programs on this donor’s machine.',
+    here: 'This machine has been in use within the last minute, so Lull waits.',
+    there: 'This donor’s machine has been in use within the last minute.',
     many: 'in use by their owner',
   },
   cooling: {

@@ -20,6 +20,22 @@ import type { MemoryBudget } from './memory-budget.ts';
 /** The results of this many submitters may wait for storage, each with `commitsMax` parts. */
 const stalledSubmittersMax = 4;
 
+/** Each continues "The waiting jobs". */
+const exclusionPhrases: Partial<Record<Refusal['code'], string>> = {
+  'job-memory': 'need more than your maximum memory',
+  'not-chosen': 'are excluded by your settings',
+  'other-math': 'need another browser',
+  voided: 'refuse this machine’s results',
+  'ledger-full': 'have no room for its results',
+};
+
+function describeExclusions(codes: readonly Refusal['code'][]): string {
+  if (codes.every((code) => code === 'not-chosen'))
+    return 'Your settings exclude all waiting jobs.';
+  const phrases = [...new Set(codes)].flatMap((code) => exclusionPhrases[code] ?? []);
+  return phrases.length === 0 ? '' : `The waiting jobs ${phrases.join(', or ')}.`;
+}
+
 export class JobGate {
   /** The submitters whose latest run here was long. */
   readonly #longRunners = new Set<IdentityId>();
@@ -83,10 +99,13 @@ export class JobGate {
     return state.kind === 'committing' && this.backoff.get(job.id)?.code === 'no-storage';
   }
 
-  /** Tells the donor why nothing runs here; '' while something does. */
+  /**
+   * Tells the donor why no job runs here; '' while one does. It leaves the machine's reasons to the
+   * resource state, which it would contradict for a moment whenever that changes.
+   */
   idleReason(hasWaitingParts: boolean): string {
     const { jobs, resources, workers } = this.view;
-    if (workers === 0) return resources?.reason.sentence ?? 'This tab is still starting.';
+    if (resources === undefined) return 'This tab is still starting.';
     if (this.parts.size > 0) return '';
     const active = [...jobs.values()].filter(isJobActive);
     if (active.length === 0)
@@ -94,13 +113,15 @@ export class JobGate {
         ? 'All waiting jobs are paused.'
         : 'No job is waiting.';
     const allowed = active.filter(({ id }) => !this.declines(id));
-    if (allowed.length === 0) return 'Your settings exclude all waiting jobs.';
+    if (allowed.length === 0)
+      return describeExclusions(active.map((job) => this.#refusalOf(job)!.code));
     const waiting = allowed.filter(hasUndecidedItems);
     if (waiting.length > 0 && waiting.every(({ id }) => this.#exceedsAllowance(id)))
       return 'The files of the waiting jobs exceed what is left of your daily download limit.';
     const backoffs = waiting.map(({ id }) => this.backoff.get(id));
     if (backoffs.length === 0) return 'The open jobs are waiting for more input.';
     if (backoffs.every((backoff) => backoff !== undefined)) return backoffs[0]!.reason;
+    if (workers === 0) return '';
     return hasWaitingParts ? 'Requesting a part to work on.' : 'No work is available right now.';
   }
 
