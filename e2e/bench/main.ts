@@ -30,6 +30,7 @@ import { feed, rounds } from './pool-rounds.ts';
 import { safepoints } from './safepoints.ts';
 import { intervalText, report } from './report.ts';
 import { results } from './results.ts';
+import { resultsTable } from './results-table.ts';
 import { roster } from './roster.ts';
 import { sentOnce } from './sent-once.ts';
 import { bootstrapMedian, median } from './statistics.ts';
@@ -53,6 +54,7 @@ const figures = [
   'coding',
   'transfer',
   'million',
+  'table',
   'pages',
   'foreign',
   'donor',
@@ -128,6 +130,7 @@ try {
   await measure('coding', coding);
   await measure('transfer', transfer);
   await measure('million', () => million(server));
+  await measure('table', () => resultsTable(server));
   await measure('pages', () => pages(server));
   await measure('foreign', () => foreign(server));
   await measure('donor', async () => defaultDonor(server.url, (await open()).page));

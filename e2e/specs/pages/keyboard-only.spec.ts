@@ -115,6 +115,17 @@ test('a new user maps 10 000 lines and downloads a CSV with the keyboard alone',
   await tabTo(page, /^Rows of results$/);
   await page.keyboard.press('End');
   await expect(page.getByRole('row').filter({ hasText: 'line 9999' }).first()).toBeVisible();
+
+  // It sorts and searches too, on a screen as narrow as a phone's.
+  const size = page.viewportSize()!;
+  await page.setViewportSize({ width: 390, height: 800 });
+  await press(page, /^twice$/);
+  await page.keyboard.press('Enter');
+  const firstRow = page.getByRole('table', { name: 'Results' }).getByRole('row').nth(1);
+  await expect(firstRow).toContainText('line 9999line 9999');
+  await page.getByLabel('Search the results').pressSequentially('QUOTED');
+  await expect(firstRow).toContainText('line 9996, "quoted"');
+  await page.setViewportSize(size);
   expect(refused).toEqual([]);
 });
 

@@ -1,4 +1,4 @@
-import type { Job, Result } from './types.ts';
+import type { Job, Result, Span } from './types.ts';
 import { estimateBytes } from '../../kernel/lib/encoding/estimate-bytes.ts';
 import { decidedRanges } from './decided-ranges.ts';
 import { countItems } from '../../kernel/lib/collections/range-list.ts';
@@ -19,6 +19,15 @@ export async function* finishedResults(
   const ranges = decidedRanges((await job.overview()).spans);
   // An overview is truncated when a job has very many spans.
   if (countItems(ranges) < committed + failed) ranges.push([ranges.at(-1)?.[1] ?? 0, items]);
+  yield* resultsAround(job, ranges, from);
+}
+
+/** The results of these ascending ranges. A page may reach past a range, and is yielded whole. */
+export async function* resultsAround(
+  job: Pick<Job, 'peek'>,
+  ranges: readonly Span['range'][],
+  from = 0,
+): AsyncGenerator<Result, void> {
   let next = from;
   let pageItems = 1;
   for (const [first, end] of ranges) {

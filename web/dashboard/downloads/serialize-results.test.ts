@@ -16,7 +16,7 @@ describe('the JSON download', () => {
       ...jsonChunks(
         { id: 'j', name: 'n', state: 'done', items: 2 },
         [ok(0, { n: 5n, data: new Uint8Array([1, 2, 3]) }), ok(1, new Map([['k', 1]]))],
-        [['a', 1]],
+        { reduced: [['a', 1]] },
       ),
     ].join('');
     expect(JSON.parse(text)).toEqual({
@@ -26,6 +26,10 @@ describe('the JSON download', () => {
         { index: 1, value: { k: 1 }, by: ['aa'], tookMs: 1.23456 },
       ],
       reduced: [['a', 1]],
+      types: {
+        0: { members: { n: 'bigint', data: 'Uint8Array' } },
+        1: { type: 'Map', keys: ['k'] },
+      },
     });
   });
 
@@ -50,9 +54,7 @@ describe('the JSON download', () => {
 
   it('is valid JSON without results', () => {
     expect(
-      JSON.parse(
-        [...jsonChunks({ id: 'j', name: 'n', state: 'queued', items: 2 }, [], undefined)].join(''),
-      ),
+      JSON.parse([...jsonChunks({ id: 'j', name: 'n', state: 'queued', items: 2 }, [])].join('')),
     ).toMatchObject({
       results: [],
     });

@@ -1,7 +1,7 @@
 // Serialises results as JSON or NDJSON, with every field.
 import type { Result } from '../../client/api/types.ts';
 import { toJson } from '../../data/values/write-json.ts';
-import { typesOf, type ValueTypes } from '../../data/text/json/value-types.ts';
+import { typesOf } from '../../data/text/json/value-types.ts';
 
 export interface ExportHead {
   readonly id: string;
@@ -10,42 +10,37 @@ export interface ExportHead {
   readonly items: number;
 }
 
-/** What the form needs to read the values back as they were. */
-interface TypeRecord {
-  readonly runtime: string | undefined;
-  /** Holds the types of the values that JSON changes, by their items' indices. */
-  readonly types: Readonly<Record<number, ValueTypes | undefined>>;
+/** The fields that follow the results. Those that are undefined are left out. */
+export interface ExportTail {
+  readonly reduced?: unknown;
+  /** Why the reduce step gave no value. */
+  readonly reduceError?: string;
+  readonly runtime?: string | undefined;
 }
 
-export const typeRecordOf = (results: readonly Result[], runtime?: string): TypeRecord => ({
-  runtime,
-  // It is read after the results have been written, which refuses those that have no end.
-  get types() {
-    return Object.fromEntries(
-      results.flatMap((result) =>
-        'value' in result ? [[result.index, typesOf(result.value)]] : [],
-      ),
-    );
-  },
-});
-
-/** Yields `{ job, results, reduced?, ...typeRecord }` as JSON. */
+/**
+ * Yields `{ job, results, ...tail, types }` as JSON. `types` holds the types of the values that
+ * JSON changes, by their items' indices, so that the form can read them back as they were.
+ */
 export function* jsonChunks(
   head: ExportHead,
-  results: Iterable<Result>,
-  reduced: unknown,
-  typeRecord?: TypeRecord,
+  results: readonly Result[],
+  tail: ExportTail = {},
 ): Generator<string> {
   yield `{"job":${JSON.stringify(head)},\n"results":[`;
-  let first = true;
-  for (const result of results) {
-    yield `${first ? '\n' : ',\n'}${toJson(result)}`;
-    first = false;
-  }
+  for (const [i, result] of results.entries()) yield `${i === 0 ? '\n' : ',\n'}${toJson(result)}`;
   yield '\n]';
-  if (reduced !== undefined) yield `,\n"reduced":${toJson(reduced)}`;
-  if (typeRecord !== undefined) yield `,\n${JSON.stringify(typeRecord).slice(1, -1)}`;
-  yield '}\n';
+  for (const [key, value] of Object.entries(tail))
+    if (value !== undefined) yield `,\n"${key}":${toJson(value)}`;
+  yield ',\n"types":{';
+  let separator = '';
+  for (const result of results) {
+    const types = 'value' in result ? typesOf(result.value) : undefined;
+    // An empty chunk lets the caller pause.
+    yield types === undefined ? '' : `${separator}"${result.index}":${JSON.stringify(types)}`;
+    if (types !== undefined) separator = ',';
+  }
+  yield '}}\n';
 }
 
 /** One JSON result per line. */

@@ -197,22 +197,22 @@ test('results are sorted, inspected, paged through and plotted', async () => {
   await card.stopsShowing('Item 58');
 
   await card.click('JSON', 'tab');
-  await card.shows(/JSON\{"index":0,.*\{"index":49,[^\n]*1 – 50 of 60/s);
+  await card.shows(/Clear\{"index":59,.*\{"index":10,[^\n]*1 – 50 of 60/s);
   await card.click('Next');
-  await card.shows(/JSON\{"index":50,.*\{"index":59,[^\n]*51 – 60 of 60/s);
+  await card.shows(/Clear\{"index":9,.*\{"index":0,[^\n]*51 – 60 of 60/s);
   expect(await card.find('button', 'Next')).toHaveProperty('disabled', true);
   await card.click('Back');
   await card.shows('1 – 50 of 60');
 
   fireEvent.keyDown(await card.find('tablist'), { key: 'ArrowLeft' });
   await card.shows(/min 0 · median 870.5 · mean ≈1\s170.17 · max 3\s481/);
-  await card.fill(/^Number to draw/, 'mixed');
+  await card.fill(/^Number to draw/, 'value mixed');
   await card.shows('max 59');
   await card.click('Plot', 'tab');
   await card.field('square by item: 60 points');
   await card.click('mixed', 'checkbox');
   await card.click('square', 'checkbox');
-  await card.fill(/^over/, 'square');
+  await card.fill(/^over/, 'value square');
   await card.field('mixed by square: 60 points');
   expect(await card.download('Save triple plot as SVG')).toContain('>mixed<');
 });
@@ -304,7 +304,7 @@ test('failed items are grouped by cause, and retried by group or all at once', a
   await page.eventually(() => expect(job.progress).toMatchObject({ committed: 40, failed: 0 }));
 });
 
-test('logs are filtered by words or by item, refreshed and saved', async () => {
+test('logs are filtered by words or by item, follow the job, and are saved', async () => {
   const net = await openGroup('logs', { groups: 0 });
   const quiet = scriptedSandbox(net.clock, () => ({ ms: 20, value: 0 }));
   await net.join('submitter', false);
@@ -336,7 +336,6 @@ test('logs are filtered by words or by item, refreshed and saved', async () => {
   await logs.shows('2 lines#0 High tide#1 Low tide');
   await net.settle(job.append({ range: [2, 3] }));
   await page.part('table', 'Results').find('button', '2');
-  await logs.click('Refresh');
   await logs.fill('Filter', 'tide HIGH');
   await logs.shows('2 of 3 lines#0 High tide#2 High tide');
   await logs.fill('Filter', '#1');

@@ -16,6 +16,7 @@ import { FailuresCard } from './details/failures-card.tsx';
 import { RunDetails } from './progress/run-details.tsx';
 import { JobFacts } from './status/job-facts.tsx';
 import { StorageCard } from './details/storage-card.tsx';
+import { useResultStore } from './results/use-result-store.ts';
 import { LogsCard } from './details/logs-card.tsx';
 import { LongItemsCard } from './status/long-items-card.tsx';
 import { MembersCard } from './status/members-card.tsx';
@@ -149,6 +150,7 @@ function FoundJob({ job }: { job: Job }) {
     manifest === undefined || !isChecked(manifest)
       ? manifest?.nonce
       : `${overview?.caught?.length} ${summary?.audit?.failedSamples} ${ended}`;
+  const results = useResultStore(job, overview, resultsKey);
   const hasOutcomes = ended || job.progress.committed + job.progress.failed > 0;
   const hasOtherItems = hasLocalWork(job.progress) || job.progress.reused !== undefined;
   const isLoading = shown?.state === 'loading';
@@ -249,7 +251,7 @@ function FoundJob({ job }: { job: Job }) {
       )}
       {overview === null ? null : <FailuresCard job={job} overview={overview} mine={mine} />}
       <AnomaliesCard of={job} />
-      {hasOutcomes ? <ResultsCard key={resultsKey} job={job} overview={overview} /> : null}
+      {hasOutcomes ? <ResultsCard job={job} store={results} /> : null}
       {hasOutcomes ? (
         <TimelineCard
           key={job.id}
@@ -258,7 +260,7 @@ function FoundJob({ job }: { job: Job }) {
           hasReleasedResults={hasReleasedResults(summary)}
         />
       ) : null}
-      {hasReleasedResults(summary) ? null : <LogsCard job={job} overview={overview} />}
+      {hasReleasedResults(summary) ? null : <LogsCard job={job} store={results} />}
       {picture === null && isDone && overview !== null ? (
         <RunDetails overview={overview}>
           {itemsCard}

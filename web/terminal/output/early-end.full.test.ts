@@ -219,7 +219,7 @@ test.each(cases)(
       expect(itemsIn(each, stdout)).toEqual(finished);
     }
     for (const kind of ['csv', 'json', 'ndjson'] as const) {
-      await finish(downloadResults(job, kind, false, ['n']));
+      await finish(downloadResults(job, kind, { manifest: { columns: ['n'], runtime: 'js' } }));
       expect(itemsIn(kind, await browser.download.text())).toEqual(finished);
     }
 

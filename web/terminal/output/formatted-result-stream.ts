@@ -208,7 +208,8 @@ export class FormattedResultStream {
     if (lacksInputs) this.#omissions.add(inputLost);
     if (this.form === 'xlsx') {
       const { resultsXlsx } = await import('../../data/text/csv/results-xlsx.ts');
-      for (const chunk of resultsXlsx(rows, this.options)) this.#push(chunk);
+      // A workbook that is refused halfway must not be written in part.
+      for (const chunk of Array.from(resultsXlsx(rows, this.options))) this.#push(chunk);
       return;
     }
     const onGuard = () => this.#omissions.add(cellsGuarded);

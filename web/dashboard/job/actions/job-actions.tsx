@@ -26,14 +26,13 @@ export function JobActions({ job, mine }: { job: Job; mine: boolean }) {
   const open = mine && !hasEnded(job);
   const isSubmitted = job.state !== 'uploading';
   const isPaused = job.state === 'paused';
-  const columns = manifest?.columns;
   const [message, setMessage] = useState('');
   const [isDeleting, setDeleting] = useState(false);
   const download = (kind: DownloadKind) =>
     run(async () => {
       let note = '';
       try {
-        note = await downloadResults(job, kind, mine, columns, setMessage, manifest?.runtime);
+        note = await downloadResults(job, kind, { manifest, reduce: mine, onProgress: setMessage });
       } finally {
         setMessage(note);
       }

@@ -1,114 +1,118 @@
 import { useState } from 'react';
 import { hasEnded } from '../../../kernel/lib/jobs/terminal-states.ts';
-import type { Job, Overview } from '../../../client/api/types.ts';
+import type { Job } from '../../../client/api/types.ts';
+import { CollapsibleCard } from '../../components/collapsible-card.tsx';
 import { FilterField } from '../../components/filter-field.tsx';
 import { EmptyState } from '../../components/widgets.tsx';
 import { Notice } from '../../shell/shell.tsx';
 import { count } from '../../../data/text/format.ts';
-import { decidedRanges } from '../../../client/api/decided-ranges.ts';
 import { useCommand } from '../../shell/deps.ts';
+import { describeCoverage } from '../results/coverage-text.ts';
 import { downloadLogs } from '../results/download-results.ts';
+import type { ResultStore } from '../results/result-store.ts';
+import { patternOf, wordsOf } from '../results/row-filter.ts';
+import { useDemand, useDerived, useStoreVersion } from '../results/use-result-store.ts';
 
-interface Line {
-  readonly index: number;
-  readonly text: string;
+interface LogsProps {
+  readonly job: Job;
+  readonly store: ResultStore;
 }
 
-const linesMax = 5_000;
 const shownMax = 500;
-const perRead = 500;
 
 /**
  * The output of `task.log` and `console`. Logs are stored with the results, so they are only
- * fetched when the card is opened.
+ * fetched while the card is open.
  */
-export function LogsCard({ job, overview }: { job: Job; overview: Overview | null }) {
-  const [lines, setLines] = useState<readonly Line[] | null>(null);
+export const LogsCard = (props: LogsProps) => (
+  <CollapsibleCard
+    title="Logs"
+    note="warnings, standard error and printed output of the items"
+    resets
+  >
+    <Logs {...props} />
+  </CollapsibleCard>
+);
+
+function* findLines(store: ResultStore, filter: string) {
+  const item = /^#(\d+)$/.exec(filter.trim())?.[1];
+  const patterns = wordsOf(filter).map(patternOf);
+  const shown: { readonly index: number; readonly text: string }[] = [];
+  let [found, all] = [0, 0];
+  for (const { result } of store.rows()) {
+    const { index, logs = [] } = result;
+    for (const text of logs) {
+      all++;
+      const matches =
+        item === undefined ? patterns.every((each) => each.test(text)) : index === Number(item);
+      if (matches && ++found <= shownMax) shown.push({ index, text });
+    }
+    if (logs.length > 0 || index % 64 === 0) yield;
+  }
+  return { shown, found, all };
+}
+
+function Logs({ job, store }: LogsProps) {
   const { run, busy, error } = useCommand();
   const [filter, setFilter] = useState('');
-  const read = async () => {
-    const found: Line[] = [];
-    for (const [first, end] of decidedRanges(overview?.spans ?? [])) {
-      for (let at = first; at < end && found.length < linesMax; at += perRead) {
-        const results = await job.peek(at, Math.min(perRead, end - at));
-        for (const { index, logs } of results)
-          for (const text of logs ?? []) found.push({ index, text });
-        setLines([...found]);
-      }
-    }
-    setLines(found);
-  };
-  const terms = filter.toLowerCase().split(/\s+/).filter(Boolean);
-  const item = /^#(\d+)$/.exec(filter.trim())?.[1];
-  const matches = ({ index, text }: Line) =>
-    item !== undefined
-      ? index === Number(item)
-      : terms.every((word) => text.toLowerCase().includes(word));
-  const shown = lines?.filter(matches) ?? [];
-  const isEmpty = job.progress.committed + job.progress.failed === 0;
+  useDemand(store, { all: 'results' });
+  const version = useStoreVersion(store);
+  const { value: lines, isCurrent } = useDerived(() => findLines(store, filter), filter, version);
+  const coverage = store.coverage('results');
+  const isComplete = coverage.state === 'complete' && isCurrent;
+  const notes = [
+    lines !== undefined &&
+      lines.found > shownMax &&
+      `The first ${shownMax} are shown: filter to see others.`,
+    store.cuts.hasCutLogs && 'Long logs are cut short here. The download has them whole.',
+    describeCoverage(coverage),
+  ].filter(Boolean);
   return (
-    <details
-      className="card fold"
-      onToggle={(event) => {
-        if (event.currentTarget.open && lines === null && !busy && !isEmpty) run(read);
-      }}
-    >
-      <summary>
-        Logs <span className="mute">warnings, standard error and printed output of the items</span>
-      </summary>
-      <div className="stack">
-        {error === '' ? null : <Notice tone="coral">{error}</Notice>}
-        {lines === null && !busy ? (
-          <p className="mute sm">No logs yet: they arrive with the results.</p>
-        ) : lines === null || lines.length === 0 ? (
-          <EmptyState title={busy ? 'Loading …' : 'No item logged anything.'} />
-        ) : (
-          <>
-            <FilterField
-              value={filter}
-              change={setFilter}
-              placeholder="words, or item #17"
-              found={shown.length}
-              all={lines.length}
-              noun="line"
-              more={lines.length >= linesMax ? ' (truncated)' : ''}
-            />
-            {/* oxlint-disable-next-line jsx-a11y/no-noninteractive-tabindex -- a scrollable region must be reachable by keyboard */}
-            <ol className="log-lines" tabIndex={0} aria-label="Log lines">
-              {shown.slice(0, shownMax).map(({ index, text }, i) => (
-                <li key={i}>
-                  <span className="mute">#{count(index)}</span> {text}
-                </li>
-              ))}
-            </ol>
-            {shown.length > shownMax ? (
-              <p className="mute sm">The first {shownMax} are shown: filter to see others.</p>
-            ) : null}
-            <div>
-              <button
-                type="button"
-                className="btn ghost small"
-                disabled={busy}
-                onClick={() => run(() => downloadLogs(job))}
-              >
-                Download all logs
-              </button>
-            </div>
-          </>
-        )}
-        {lines === null || hasEnded(job) ? null : (
-          <div>
-            <button
-              type="button"
-              className="btn ghost small"
-              disabled={busy}
-              onClick={() => run(read)}
-            >
-              Refresh
-            </button>
-          </div>
-        )}
-      </div>
-    </details>
+    <>
+      {lines === undefined || lines.all === 0 ? (
+        <EmptyState
+          title={
+            !hasEnded(job)
+              ? 'No logs yet: they arrive with the results.'
+              : isComplete
+                ? 'No item logged anything.'
+                : 'No logs among the results read so far.'
+          }
+        />
+      ) : (
+        <>
+          <FilterField
+            value={filter}
+            change={setFilter}
+            placeholder="words, or item #17"
+            found={lines.found}
+            all={lines.all}
+            noun="line"
+          />
+          {/* oxlint-disable-next-line jsx-a11y/no-noninteractive-tabindex -- a scrollable region must be reachable by keyboard */}
+          <ol className="log-lines" tabIndex={0} aria-label="Log lines">
+            {lines.shown.map(({ index, text }, i) => (
+              <li key={i}>
+                <span className="mute">#{count(index)}</span> {text}
+              </li>
+            ))}
+          </ol>
+        </>
+      )}
+      {lines?.all === 0 && coverage.state !== 'full' ? null : (
+        <div>
+          <button
+            type="button"
+            className="btn ghost small"
+            disabled={busy}
+            onClick={() => run(() => downloadLogs(job))}
+          >
+            Download all logs
+          </button>
+        </div>
+      )}
+      {notes.length === 0 ? null : <p className="mute sm">{notes.join(' ')}</p>}
+      {error === '' ? null : <Notice tone="coral">{error}</Notice>}
+    </>
   );
 }

@@ -1,15 +1,12 @@
 // Says which columns of a CSV download would give another job other values than this one returned.
-import {
-  ResultColumns,
-  type TableLayout,
-  type TableRow,
-} from '../../../data/text/csv/result-columns.ts';
+import type { ResultColumn, TableRow } from '../../../data/text/csv/result-columns.ts';
 import { guarded } from '../../../data/text/formula-guard.ts';
 import {
   isMissingValue,
   isNumeric,
   parseCellNumber,
 } from '../../../data/text/table/parse-number.ts';
+import { forEachInSlices } from '../../shell/time-slices.ts';
 
 const namedMax = 5;
 
@@ -20,14 +17,16 @@ function readsBack(cell: unknown): boolean {
 }
 
 /** '' if there are none. */
-export function describeCsvLosses(rows: readonly TableRow[], layout: TableLayout): string {
-  const table = new ResultColumns(layout);
-  for (const row of rows) table.add(row);
-  const names = table
-    .list()
-    .filter(
-      (column) => column.source === 'value' && !rows.every((row) => readsBack(column.cellOf(row))),
-    )
+export async function describeCsvLosses(
+  rows: readonly TableRow[],
+  columns: readonly ResultColumn[],
+): Promise<string> {
+  const exact = new Set(columns.filter(({ source }) => source === 'value'));
+  await forEachInSlices(rows, (row) => {
+    for (const column of exact) if (!readsBack(column.cellOf(row))) exact.delete(column);
+  });
+  const names = columns
+    .filter((column) => column.source === 'value' && !exact.has(column))
     .map(({ name }) => `“${name}”`);
   if (names.length === 0) return '';
   const more = names.length > namedMax ? ' and more' : '';

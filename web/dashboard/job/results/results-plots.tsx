@@ -1,17 +1,21 @@
 // Scatter plots and histograms of the numbers in a job's results.
-import { useMemo, useState } from 'react';
+import { useState } from 'react';
 import { colourOf, lineColours, Plot } from '../../charts/figures.tsx';
 import { duration, plural } from '../../../data/text/format.ts';
 import { distributionOf } from '../../charts/histogram.ts';
 import { histogramChartOf, Statistics } from '../../charts/histogram-figure.tsx';
 import type { PlotSeries } from '../../charts/plot-chart.tsx';
 import { SaveFigure } from '../../charts/save-figure.tsx';
-import { itemKey, tookKey, type NumericColumns } from './numeric-columns.ts';
+import type { Steps } from '../../shell/time-slices.ts';
+import type { ShortRow } from './result-row.ts';
+import { sortRows } from './sort-rows.ts';
+import { indexColumn, numberIn, tookColumn, type Column } from './table-columns.ts';
+import { useDerived } from './use-result-store.ts';
 
 interface PlotProps {
-  readonly columns: NumericColumns;
-  /** Changes whenever the columns grow, which they do in place. */
-  readonly version: number;
+  readonly columns: readonly Column[];
+  /** In the order of their items. */
+  readonly rows: readonly ShortRow[];
   readonly reading: boolean;
   /** The job's name, used in the names of saved figures. */
   readonly name: string;
@@ -21,121 +25,134 @@ const height = 320;
 /** From this many points on, a plot by item index is drawn as a line. */
 const pointsMax = 3_000;
 
-export function ResultsPlot({ columns, version, reading, name }: PlotProps) {
-  const keys = [...columns.keys, tookKey];
-  const [over, setOver] = useState(itemKey);
+function* numbersOf(rows: readonly ShortRow[], column: Column): Steps<Float64Array> {
+  const numbers = new Float64Array(rows.length);
+  for (let i = 0; i < rows.length; i++) {
+    numbers[i] = numberIn(column.cellOf(rows[i]!));
+    if (i % 1_024 === 0) yield;
+  }
+  return numbers;
+}
+
+function* chartOf(rows: readonly ShortRow[], over: Column, ys: readonly Column[]) {
+  const isByItem = over === indexColumn;
+  const xOf = (row: ShortRow) => numberIn(over.cellOf(row));
+  const sorted = isByItem ? rows : yield* sortRows(rows, xOf, false);
+  const xs = yield* numbersOf(sorted, over);
+  // The rows without an x are at the end.
+  const x = xs.subarray(0, xs.findLastIndex((value) => !Number.isNaN(value)) + 1);
+  const kind = isByItem && x.length >= pointsMax ? 'line' : 'points';
+  const series: PlotSeries[] = [];
+  let isEmpty = true;
+  for (const [i, column] of ys.entries()) {
+    const y = (yield* numbersOf(sorted, column)).subarray(0, x.length);
+    isEmpty &&= !y.some((value) => Number.isFinite(value));
+    series.push({ name: column.label, y, colour: colourOf(i), kind });
+  }
+  return isEmpty
+    ? null
+    : { x, series, xLabel: over.label, yLabel: ys.length === 1 ? ys[0]!.label : '' };
+}
+
+/** A computed column says more than an input. */
+const defaultColumn = (columns: readonly Column[]): Column =>
+  columns.find(({ source }) => source === 'value') ?? columns[0] ?? tookColumn;
+
+export function ResultsPlot({ columns, rows, reading, name }: PlotProps) {
+  const choices = [...columns, tookColumn];
+  const [overId, setOver] = useState(indexColumn.id);
   const [chosen, choose] = useState<readonly string[]>([]);
-  const available = chosen.filter((key) => keys.includes(key));
+  const over = choices.find(({ id }) => id === overId) ?? indexColumn;
+  const available = chosen.flatMap((id) => choices.find((column) => column.id === id) ?? []);
   const ys =
-    available.length > 0
-      ? available
-      : [[...columns.computedKeys, ...keys].find((key) => key !== over) ?? tookKey];
-  const stamp = ys.join('\n');
-  const drawn = useMemo(() => {
-    const [x, values] = columns.points(over, ys);
-    const kind = over === itemKey && x.length >= pointsMax ? 'line' : 'points';
-    const series = values.map((y, i): PlotSeries => ({
-      name: columns.nameOf(ys[i]!),
-      y,
-      colour: colourOf(i),
-      kind,
-    }));
-    return { x, series, isEmpty: !values.some((y) => y.some((value) => Number.isFinite(value))) };
-    // oxlint-disable-next-line react/exhaustive-deps -- `version` and `stamp` signal changes of the columns and `ys`
-  }, [columns, version, over, stamp]);
-  const [xLabel, yLabel] = [columns.nameOf(over), ys.length === 1 ? columns.nameOf(ys[0]!) : ''];
-  const toggle = (key: string) =>
+    available.length > 0 ? available : [defaultColumn(choices.filter((each) => each !== over))];
+  const ids = ys.map(({ id }) => id);
+  const { value: chart, isCurrent } = useDerived(
+    () => chartOf(rows, over, ys),
+    JSON.stringify([over.id, ids]),
+    rows,
+  );
+  const toggle = (id: string) =>
     choose(
-      ys.includes(key)
-        ? ys.filter((each) => each !== key)
-        : [...ys, key].slice(-lineColours.length),
+      ids.includes(id)
+        ? ids.filter((each) => each !== id)
+        : [...ids, id].slice(-lineColours.length),
     );
   return (
     <div className="stack">
       <div className="between plot-choice">
         <fieldset className="plot-keys">
           <legend>Draw</legend>
-          {keys.map((key) => (
-            <label key={key} className="sm">
+          {choices.map(({ id, label }) => (
+            <label key={id} className="sm">
               <input
                 type="checkbox"
-                checked={ys.includes(key)}
-                disabled={ys.length === 1 && ys[0] === key}
-                onChange={() => toggle(key)}
+                checked={ids.includes(id)}
+                disabled={ids.length === 1 && ids[0] === id}
+                onChange={() => toggle(id)}
               />
-              <i className={ys.includes(key) ? `line${colourOf(ys.indexOf(key))}` : undefined} />
-              {columns.nameOf(key)}
+              <i className={ids.includes(id) ? `line${colourOf(ids.indexOf(id))}` : undefined} />
+              {label}
             </label>
           ))}
         </fieldset>
         <label className="pick sm">
-          over{' '}
-          <select value={over} onChange={(event) => setOver(event.target.value)}>
-            {[itemKey, ...keys].map((key) => (
-              <option key={key} value={key}>
-                {columns.nameOf(key)}
-              </option>
-            ))}
-          </select>
+          over <ColumnSelect columns={[indexColumn, ...choices]} chosen={over} onChoose={setOver} />
         </label>
-        <SaveFigure
-          name={`${name} plot`}
-          draw={({ chartSvg }) => chartSvg({ ...drawn, xLabel, yLabel })}
-        />
+        {chart ? (
+          <SaveFigure name={`${name} plot`} draw={({ chartSvg }) => chartSvg(chart)} />
+        ) : null}
       </div>
-      {drawn.isEmpty ? (
-        <EmptyPlot reading={reading} />
-      ) : (
+      {chart ? (
         <Plot
-          label={`${ys.map((key) => columns.nameOf(key)).join(', ')} by ${xLabel}: ${plural(drawn.x.length, 'point')}`}
-          x={drawn.x}
-          series={drawn.series}
-          xLabel={xLabel}
-          yLabel={yLabel}
+          label={`${chart.series.map((each) => each.name).join(', ')} by ${chart.xLabel}: ${plural(chart.x.length, 'point')}`}
+          {...chart}
           height={height}
         />
+      ) : (
+        <EmptyPlot reading={reading || !isCurrent} />
       )}
     </div>
   );
 }
 
-export function ResultsHistogram({ columns, version, reading, name }: PlotProps) {
+function* histogramOf(rows: readonly ShortRow[], column: Column) {
+  const distribution = distributionOf(yield* numbersOf(rows, column));
+  return (
+    distribution && { column, distribution, chart: histogramChartOf(distribution, column.label) }
+  );
+}
+
+export function ResultsHistogram({ columns, rows, reading, name }: PlotProps) {
   const [chosen, choose] = useState<string | null>(null);
-  const keys = [...columns.keys, tookKey];
-  const key =
-    chosen !== null && keys.includes(chosen) ? chosen : (columns.computedKeys[0] ?? keys[0]!);
-  const drawn = useMemo(() => {
-    const distribution = distributionOf(columns.column(key));
-    return (
-      distribution && { distribution, chart: histogramChartOf(distribution, columns.nameOf(key)) }
-    );
-    // oxlint-disable-next-line react/exhaustive-deps -- the columns grow in place: `version` signals a change
-  }, [columns, version, key]);
+  const choices = [...columns, tookColumn];
+  const column = choices.find(({ id }) => id === chosen) ?? defaultColumn(choices);
+  const { value: drawn = null, isCurrent } = useDerived(
+    () => histogramOf(rows, column),
+    column.id,
+    rows,
+  );
   return (
     <div className="stack">
       <div className="between plot-choice">
         <label className="pick sm">
-          Number to draw{' '}
-          <select value={key} onChange={(event) => choose(event.target.value)}>
-            {keys.map((each) => (
-              <option key={each} value={each}>
-                {columns.nameOf(each)}
-              </option>
-            ))}
-          </select>
+          Number to draw <ColumnSelect columns={choices} chosen={column} onChoose={choose} />
         </label>
         {drawn === null ? null : (
           <>
-            <Statistics of={drawn.distribution} format={key === tookKey ? duration : undefined} />
+            <Statistics
+              of={drawn.distribution}
+              format={drawn.column === tookColumn ? duration : undefined}
+            />
             <SaveFigure name={`${name} histogram`} draw={({ chartSvg }) => chartSvg(drawn.chart)} />
           </>
         )}
       </div>
       {drawn === null ? (
-        <EmptyPlot reading={reading} />
+        <EmptyPlot reading={reading || !isCurrent} />
       ) : (
         <Plot
-          label={`Histogram of ${columns.nameOf(key)}, in ${plural(drawn.chart.x.length, 'bin')}`}
+          label={`Histogram of ${drawn.column.label}, in ${plural(drawn.chart.x.length, 'bin')}`}
           {...drawn.chart}
           height={height}
         />
@@ -144,8 +161,26 @@ export function ResultsHistogram({ columns, version, reading, name }: PlotProps)
   );
 }
 
+const ColumnSelect = ({
+  columns,
+  chosen,
+  onChoose,
+}: {
+  columns: readonly Column[];
+  chosen: Column;
+  onChoose: (id: string) => void;
+}) => (
+  <select value={chosen.id} onChange={(event) => onChoose(event.target.value)}>
+    {columns.map(({ id, label }) => (
+      <option key={id} value={id}>
+        {label}
+      </option>
+    ))}
+  </select>
+);
+
 const EmptyPlot = ({ reading }: { reading: boolean }) => (
   <p className="mute sm plot-empty">
-    {reading ? 'Loading the results …' : 'No numeric results yet.'}
+    {reading ? 'Loading the results …' : 'These rows have no numbers to draw.'}
   </p>
 );

@@ -1,188 +1,134 @@
-import { useEffect, useReducer, useState, type CSSProperties } from 'react';
+import { useEffect, useRef, useState, type CSSProperties } from 'react';
 import { firstOutputIn } from '../../../kernel/lib/jobs/resume-notice.ts';
-import { hasEnded } from '../../../kernel/lib/jobs/terminal-states.ts';
 import type { Job } from '../../../client/api/types.ts';
-import { NumberCell } from '../../components/number-cell.tsx';
-import { EmptyState, PeerName, Skeleton } from '../../components/widgets.tsx';
-import { useSnapshot } from '../../shell/deps.ts';
-import { itemField } from '../../../data/text/csv/input-fields.ts';
-import { cellsAsWritten, type ResultColumn } from '../../../data/text/csv/result-columns.ts';
-import { ResultFileList } from '../../downloads/result-file-list.tsx';
-import { count, duration, formatMultiline, formatInline } from '../../../data/text/format.ts';
-import { errorText, resultFilesOf, resultSummaryOf } from '../../../data/text/program-output.ts';
-import { keyOfColumn, tookKey } from './numeric-columns.ts';
 import type { DecidedRows } from '../../../client/api/decided-ranges.ts';
+import { NumberCell } from '../../components/number-cell.tsx';
+import { PeerName } from '../../components/widgets.tsx';
 import { usePager } from '../../components/pager.tsx';
-import { ImageValue } from './image-value.tsx';
-import type { RowCache } from './row-cache.ts';
-import { tableRowOf, type ResultRow } from './result-row.ts';
+import { useSnapshot } from '../../shell/deps.ts';
+import { count, formatInline } from '../../../data/text/format.ts';
+import { ItemDetail, tookText } from './item-detail.tsx';
+import type { ShortRow } from './result-row.ts';
+import type { ResultStore } from './result-store.ts';
+import {
+  donorColumnId,
+  errorColumn,
+  indexColumn,
+  tookColumn,
+  type Column,
+} from './table-columns.ts';
+import { useDemand } from './use-result-store.ts';
+import type { Sorting } from './use-selection.ts';
 import { useVisibleRows } from './use-visible-rows.ts';
 
-/** Browsers limit an element's height to about 30 million pixels, so longer tables are paged. */
+/** Browsers limit an element's height to about 17 million pixels, so longer tables are paged. */
 const rowsPerPage = 200_000;
 const rowPx = 36;
-const rowPhonePx = 76;
-/** A table with more columns than fit at this width scrolls sideways. */
-const columnPxMin = 96;
 const visibleColumns = 8;
-/** Browser clocks are coarse; this avoids showing a duration of zero. */
-const shownMsMin = 0.1;
+/** A column is wide enough for this much of a cell, and for all of a big integer. */
+const [charsMin, charsMax] = [6, 20];
+const [charPx, gapPx, donorPx, tookPx] = [8, 12, 150, 72];
 
-export interface Sorting {
-  /** null sorts by item index. */
-  readonly key: string | null;
-  readonly descending: boolean;
-}
-
-const checkLabels = {
-  agreed: 'These donors got the same result.',
-  trusted: 'Accepted because of this donor’s good record.',
-  intervals: 'Its end and a sample of its intervals were repeated.',
-  audited: 'A random sample of the results passed on the submitter’s own machine.',
-  pending: 'Checks may still replace this result.',
-  disputed: 'Every donor got a different result.',
-} as const;
-
-/**
- * A virtualised table of all decided items: only visible rows are fetched. `order` is set when
- * sorting by a column.
- */
+/** A virtualised table: only the rows in view are rendered. It returns to its top for a new `view`. */
 export function ResultsTable({
   job,
-  rows,
-  order,
+  store,
+  items,
+  view,
   sorting,
-  cache,
+  isBusy,
   onSort,
 }: {
   job: Job;
-  rows: DecidedRows;
-  order: Uint32Array | null;
+  store: ResultStore;
+  items: DecidedRows;
+  view: string;
   sorting: Sorting;
-  cache: RowCache;
-  onSort: ((sorting: Sorting) => void) | null;
+  isBusy: boolean;
+  onSort: (sorting: Sorting) => void;
 }) {
   const own = useSnapshot((snapshot) => snapshot.self?.identity);
-  const [, redraw] = useReducer((n: number) => n + 1, 0);
   const [open, setOpen] = useState<number | null>(null);
-  const phone = usePhone();
-  useEffect(() => {
-    const cancel = cache.subscribe(redraw);
-    return () => {
-      cancel();
-      cache.setVisible([]);
-    };
-  }, [cache]);
-  const total = order?.length ?? rows.count;
-  const { first: from, end, pager } = usePager(total, rowsPerPage);
-  const shown = end - from;
-  const heightPx = phone ? rowPhonePx : rowPx;
-  const [visibleRows, scroller] = useVisibleRows(shown, heightPx);
-  const itemAt = (row: number) => {
-    if (order !== null) return order[row]!;
-    return rows.itemAt(sorting.descending ? total - 1 - row : row);
-  };
-  const indices = visibleRows.map((index) => itemAt(from + index));
-  const indicesKey = indices.join();
-  useEffect(() => {
-    cache.setVisible(indices);
-    // oxlint-disable-next-line react/exhaustive-deps -- the list is new on every render; `indicesKey` signals a change
-  }, [cache, indicesKey]);
-  if (total === 0 && job.progress.committed + job.progress.failed > 0)
-    return <Skeleton lines={6} label="Results are being fetched" />;
-  if (total === 0)
-    return (
-      <EmptyState title={hasEnded(job) ? 'There are no results.' : 'No results yet.'}>
-        <p className="mute sm">
-          {job.progress.withdrawn
-            ? 'The results of withdrawn items stay with the submitter.'
-            : hasEnded(job)
-              ? 'The job ended before any part was done.'
-              : 'Results appear here as soon as the first part is done.'}
-        </p>
-      </EmptyState>
-    );
-  const head = (label: string, key: string | null, className = '') => {
-    const by = sorting.key === key;
+  const { first, end, pager, turn } = usePager(items.count, rowsPerPage);
+  const scroller = useRef<HTMLDivElement>(null);
+  const positions = useVisibleRows(scroller, end - first, rowPx);
+  // oxlint-disable react/exhaustive-deps -- each effect runs because its dependencies have changed
+  useEffect(() => turn(0), [turn, view]);
+  useEffect(() => void (scroller.current!.scrollTop = 0), [view, first]);
+  // oxlint-enable react/exhaustive-deps
+  const indices = positions.map((position) => items.itemAt(first + position));
+  useDemand(store, { items: open === null ? indices : [...indices, open] });
+  const rows = indices.map((index) => store.get(index));
+  const columns = inPageOrder(store.columns);
+  const grid = useGrid(columns, rows, job.progress.items);
+  const head = (label: string, id: string, startsDescending: boolean, className?: string) => {
+    const descending = sorting.column === id ? sorting.descending : undefined;
     return (
       <span
-        key={key}
+        key={id}
         role="columnheader"
         title={label}
         className={className}
-        aria-sort={by ? (sorting.descending ? 'descending' : 'ascending') : 'none'}
+        aria-sort={descending === undefined ? 'none' : descending ? 'descending' : 'ascending'}
       >
         <button
           type="button"
           className="sort"
-          disabled={onSort === null}
-          onClick={() => onSort?.({ key, descending: by ? !sorting.descending : key !== null })}
+          onClick={() => onSort({ column: id, descending: !(descending ?? !startsDescending) })}
         >
-          {label}
-          <span aria-hidden="true">{by ? (sorting.descending ? ' ↓' : ' ↑') : ''}</span>
+          <span>{label}</span>
+          <span aria-hidden="true">{descending === undefined ? '' : descending ? '↓' : '↑'}</span>
         </button>
       </span>
     );
   };
-  const columns = inPageOrder(cache.columns);
-  const fetched = indices.flatMap((item) => cache.get(item) ?? []).map(tableRowOf);
-  const columnHead = (column: ResultColumn) =>
-    sorting.key === keyOfColumn(column) ||
-    fetched.some((row) => typeof column.cellOf(row) === 'number') ? (
-      head(labelOf(column), keyOfColumn(column))
-    ) : (
-      <span key={keyOfColumn(column)} role="columnheader" title={labelOf(column)}>
-        {labelOf(column)}
-      </span>
-    );
+  const close = () => {
+    const table = scroller.current!;
+    (table.querySelector<HTMLElement>('[aria-expanded=true]') ?? table).focus();
+    setOpen(null);
+  };
   return (
     <div>
+      {/* oxlint-disable-next-line jsx-a11y/no-noninteractive-tabindex -- a scrollable region must be reachable by keyboard */}
       <div
-        className="rows"
-        role="table"
-        aria-label="Results"
-        aria-rowcount={total + 1}
-        style={gridOf(columns)}
+        ref={scroller}
+        className="rows-view"
+        role="group"
+        tabIndex={0}
+        aria-label="Rows of results"
       >
-        <div role="rowgroup">
-          <div role="row" className="rows-head" aria-rowindex={1}>
-            {head('#', null, 'row-index')}
-            {phone ? null : columns.map(columnHead)}
-            <span role="columnheader" className="row-by">
-              By
-            </span>
-            {head('Took', tookKey, 'num row-took')}
-          </div>
-        </div>
-        {/* oxlint-disable-next-line jsx-a11y/no-noninteractive-tabindex -- a scrollable region must be reachable by keyboard */}
         <div
-          ref={scroller}
-          className="rows-body"
-          role="rowgroup"
-          tabIndex={0}
-          aria-label="Rows of results"
-          style={{ '--all': `${shown * heightPx}px` } as CSSProperties}
+          role="table"
+          aria-label="Results"
+          aria-rowcount={items.count + 1}
+          aria-busy={isBusy}
+          style={grid}
         >
-          <div className="rows-all" style={{ height: shown * heightPx }}>
-            {visibleRows.map((index, i) => {
-              const item = indices[i]!;
-              const row = cache.get(item);
+          <div role="row" className="rows-head" aria-rowindex={1}>
+            {head('#', indexColumn.id, false, 'row-index')}
+            {columns.map(({ label, id, isNumeric }) => head(label, id, isNumeric))}
+            {head('By', donorColumnId, false)}
+            {head('Took', tookColumn.id, true, 'num')}
+          </div>
+          <div role="rowgroup" className="rows-all" style={{ height: (end - first) * rowPx }}>
+            {positions.map((position, i) => {
+              const [index, row] = [indices[i]!, rows[i]];
               return (
                 <div
-                  key={index}
+                  key={position}
                   role="row"
-                  aria-rowindex={from + index + 2}
+                  aria-rowindex={first + position + 2}
                   className="rows-row"
-                  style={{ transform: `translateY(${index * heightPx}px)` }}
+                  style={{ top: position * rowPx }}
                 >
                   <span role="cell" className="row-index">
                     <button
                       type="button"
                       className="link"
-                      aria-expanded={open === item}
-                      onClick={() => setOpen(open === item ? null : item)}
+                      aria-expanded={open === index}
+                      onClick={() => setOpen(open === index ? null : index)}
                     >
-                      {count(item)}
+                      {count(index)}
                     </button>
                   </span>
                   {row === undefined ? (
@@ -190,7 +136,7 @@ export function ResultsTable({
                       …
                     </span>
                   ) : (
-                    <Cells row={row} own={own} columns={phone ? null : columns} />
+                    <Cells row={row} own={own} columns={columns} />
                   )}
                 </div>
               );
@@ -200,19 +146,24 @@ export function ResultsTable({
       </div>
       {pager}
       <LogsNote
-        result={indices
-          .map((item) => cache.get(item)?.result)
-          .find((result) => firstOutputIn(result?.logs) !== undefined)}
+        result={rows.find((row) => firstOutputIn(row?.result.logs) !== undefined)?.result}
       />
       {open === null ? null : (
-        <Detail index={open} row={cache.get(open)} own={own} onClose={() => setOpen(null)} />
+        <ItemDetail
+          key={open}
+          job={job}
+          index={open}
+          short={store.get(open)}
+          own={own}
+          onClose={close}
+        />
       )}
     </div>
   );
 }
 
 /** A warning may cast doubt on a value, so the first one among the visible rows is always shown. */
-function LogsNote({ result }: { result: ResultRow['result'] | undefined }) {
+function LogsNote({ result }: { result: ShortRow['result'] | undefined }) {
   if (result === undefined) return null;
   return (
     <p className="sm mute logs-note">
@@ -226,168 +177,99 @@ function LogsNote({ result }: { result: ResultRow['result'] | undefined }) {
 }
 
 /** Many input columns would push the results out of view, so they then come second. */
-const inPageOrder = (columns: readonly ResultColumn[]): readonly ResultColumn[] =>
+const inPageOrder = (columns: readonly Column[]): readonly Column[] =>
   columns.filter(({ source }) => source === 'input').length < visibleColumns
     ? columns
     : columns.toSorted((a, b) => Number(a.source === 'input') - Number(b.source === 'input'));
 
-/** A failure whose result is gone has no time. */
-const tookText = (result: ResultRow['result']) =>
-  'error' in result && result.tookMs === 0 ? '' : duration(Math.max(result.tookMs, shownMsMin));
-
-const labelOf = ({ source, key, name }: ResultColumn) =>
-  source === 'value' && key === ''
-    ? 'Result'
-    : source === 'input' && key === itemField
-      ? 'Input'
-      : name;
-
-/** The index, the donor and the duration have fixed widths. */
-const gridOf = (columns: readonly ResultColumn[]) =>
-  ({
-    '--columns': `64px repeat(${columns.length}, minmax(0, 1fr)) 150px 72px`,
-    '--width': `${322 + columns.length * columnPxMin}px`,
-  }) as CSSProperties;
-
-const cellText = (value: unknown) =>
-  typeof value === 'number' ? (
-    <NumberCell value={value} />
-  ) : value === undefined ? (
-    ''
-  ) : (
-    formatInline(value, 120)
+/** Columns widen for the cells that come into view. They never narrow, so the header holds still. */
+function useGrid(
+  columns: readonly Column[],
+  rows: readonly (ShortRow | undefined)[],
+  items: number,
+): CSSProperties {
+  const [widest, setWidest] = useState<ReadonlyMap<string, number>>(new Map());
+  const chars = columns.map((column) =>
+    Math.max(
+      widest.get(column.id) ?? charsMin,
+      Math.min(column.label.length + 2, charsMax),
+      ...rows.map((row) => (row === undefined ? 0 : charsOf(column, row))),
+    ),
   );
+  if (columns.some(({ id }, i) => chars[i] !== widest.get(id)))
+    setWidest(new Map(columns.map(({ id }, i) => [id, chars[i]!])));
+  const indexPx = charPx * Math.max(4, count(items).length + 1);
+  const widths = chars.map((each) => charPx * each);
+  const flexible = widths.map((px) => `minmax(${px}px, ${px}fr)`).join(' ');
+  return {
+    '--columns': `${indexPx}px ${flexible} ${donorPx}px ${tookPx}px`,
+    minWidth: [indexPx, ...widths, donorPx, tookPx].reduce((sum, px) => sum + px + gapPx, 0),
+  } as CSSProperties;
+}
 
-/** Without `columns`, as on a phone, the input and the result have one cell each. */
+function charsOf(column: Column, row: ShortRow): number {
+  const cell = shownCell(column, row);
+  const { length } = cellText(cell);
+  return typeof cell === 'bigint' ? length : Math.min(length, charsMax);
+}
+
+const shownCell = (column: Column, row: ShortRow) => column.spellingOf?.(row) ?? column.cellOf(row);
+
+const cellText = (cell: unknown, max = 120) => (cell === undefined ? '' : formatInline(cell, max));
+
 function Cells({
   row,
   own,
   columns,
 }: {
-  row: ResultRow;
+  row: ShortRow;
   own: string | undefined;
-  columns: readonly ResultColumn[] | null;
+  columns: readonly Column[];
 }) {
-  const shown = tableRowOf(row);
-  const { result } = shown;
-  const cells = (source: ResultColumn['source']) =>
-    columns &&
-    cellsAsWritten(
-      columns.filter((column) => column.source === source),
-      shown,
+  const { result } = row;
+  const error = errorColumn.cellOf(row);
+  const values = columns.filter(({ source }) => source === 'value');
+  const cell = (column: Column) => {
+    const shown = shownCell(column, row);
+    if (error === undefined || column.source === 'input')
+      return (
+        <span
+          key={column.id}
+          role="cell"
+          className={column.source === 'input' ? 'value mute' : 'value'}
+          title={cellText(shown, 1_000)}
+        >
+          {typeof shown === 'number' ? <NumberCell value={shown} /> : cellText(shown)}
+        </span>
+      );
+    // The error takes the place of all values.
+    return column !== values[0] ? null : (
+      <span
+        key={column.id}
+        role="cell"
+        className="value wrong"
+        {...(values.length > 1 && {
+          style: { gridColumn: `span ${values.length}` },
+          'aria-colspan': values.length,
+        })}
+        title={formatInline(error, 1_000)}
+      >
+        {formatInline(error, 120)}
+      </span>
     );
-  const inputs = cells('input') ?? [row.input];
-  const values = cells('value') ?? ['value' in result ? result.value : undefined];
-  const cell = (className: string) => (value: unknown, i: number) => (
-    <span key={i} role="cell" className={className} title={formatInline(value, 1_000)}>
-      {cellText(value)}
-    </span>
-  );
-  const inputCells = inputs.map(cell('value mute'));
-  const areValuesFirst = columns?.[0]?.source === 'value';
+  };
   return (
     <>
-      {areValuesFirst ? null : inputCells}
-      {'error' in result ? (
-        <span
-          role="cell"
-          className="value wrong"
-          {...(values.length > 1 && {
-            style: { gridColumn: `span ${values.length}` },
-            'aria-colspan': values.length,
-          })}
-          title={result.error.message.slice(0, 1_000)}
-        >
-          {formatInline(`${result.error.name || 'Error'}: ${result.error.message}`, 120)}
-        </span>
-      ) : (
-        values.map(cell('value'))
-      )}
-      {areValuesFirst ? inputCells : null}
+      {columns.map(cell)}
       <span role="cell" className="row-by">
         {result.by.slice(0, 1).map((identity) => (
           <PeerName key={identity} identity={identity} self={own} />
         ))}
         {result.by.length > 1 ? <span className="mute"> +{result.by.length - 1}</span> : null}
       </span>
-      <span role="cell" className="num row-took">
-        {tookText(row.result)}
+      <span role="cell" className="num">
+        {tookText(result)}
       </span>
     </>
   );
-}
-
-/** The input, result and logs of one item. */
-function Detail({
-  index,
-  row,
-  own,
-  onClose,
-}: {
-  index: number;
-  row: ResultRow | undefined;
-  own: string | undefined;
-  onClose: () => void;
-}) {
-  return (
-    <section className="row-detail stack" aria-label={`Item ${index}`}>
-      <div className="between">
-        <h3>Item {count(index)}</h3>
-        <button type="button" className="btn ghost small" onClick={onClose}>
-          Close
-        </button>
-      </div>
-      {row === undefined ? (
-        <p className="mute sm">Fetching the item …</p>
-      ) : (
-        <>
-          <p className="sm mute">
-            {tookText(row.result)} by{' '}
-            {row.result.by.flatMap((identity, position) => [
-              position > 0 ? ', ' : '',
-              <PeerName key={identity} identity={identity} self={own} />,
-            ])}
-            {row.result.checked === undefined ? '' : `. ${checkLabels[row.result.checked]}`}
-          </p>
-          <div className="row-both">
-            <div>
-              <h4 className="h2">Input</h4>
-              <pre tabIndex={0}>{formatMultiline(row.input)}</pre>
-            </div>
-            <div>
-              <h4 className="h2">{'error' in row.result ? 'Error' : 'Result'}</h4>
-              <pre tabIndex={0}>
-                {'error' in row.result
-                  ? errorText(row.result.error).slice(0, 8_000)
-                  : formatMultiline(resultSummaryOf(row.result.value))}
-              </pre>
-            </div>
-          </div>
-          {'error' in row.result ? null : (
-            <ResultFileList files={resultFilesOf(row.result.value)} />
-          )}
-          {'error' in row.result ? null : (
-            <ImageValue value={row.result.value} name={`The picture of item ${index}`} />
-          )}
-          {row.result.logs === undefined ? null : (
-            <div>
-              <h4 className="h2">Output</h4>
-              <pre tabIndex={0}>{row.result.logs.join('\n')}</pre>
-            </div>
-          )}
-        </>
-      )}
-    </section>
-  );
-}
-
-function usePhone(): boolean {
-  const [phone, setPhone] = useState(() => matchMedia('(max-width: 720px)').matches);
-  useEffect(() => {
-    const query = matchMedia('(max-width: 720px)');
-    const change = () => setPhone(query.matches);
-    query.addEventListener('change', change);
-    return () => query.removeEventListener('change', change);
-  }, []);
-  return phone;
 }

@@ -3,13 +3,16 @@ import type { Job, Span } from '../../../client/api/types.ts';
 import { count } from '../../../data/text/format.ts';
 import { fileNameOf } from '../../downloads/serialize-results.ts';
 import { tileOf } from '../../charts/result-shapes.ts';
-import { decidedRanges } from '../../../client/api/decided-ranges.ts';
 import { countItems, subtract, union } from '../../../kernel/lib/collections/range-list.ts';
 import { save } from '../../downloads/save-blob.ts';
 
 const tilesPerRead = 16;
 /** Unavailable tiles are retried after this delay, even when the job is done. */
 const retryMs = 3_000;
+
+/** A failed item does not count as painted, because a retry may still bring its tile. */
+const committedRanges = (spans: readonly Span[]) =>
+  spans.filter(({ state }) => state === 'committed').map(({ range }) => range);
 
 /** Paints tiles into one picture as they are decided. Each tile is fetched once. */
 export function TiledPicture({
@@ -65,7 +68,7 @@ export function TiledPicture({
         // Newer spans can arrive during a fetch; continue until the latest is painted.
         for (let done: readonly Span[] | null = null; done !== state.latest && state.mounted;) {
           const current: readonly Span[] = state.latest;
-          for (const [first, end] of subtract(decidedRanges(current), state.ranges))
+          for (const [first, end] of subtract(committedRanges(current), state.ranges))
             await paintRange(first, end);
           done = current;
         }
@@ -77,7 +80,7 @@ export function TiledPicture({
     };
     let timer: ReturnType<typeof setTimeout> | undefined;
     void paint().then(() => {
-      if (state.mounted && subtract(decidedRanges(state.latest), state.ranges).length > 0)
+      if (state.mounted && subtract(committedRanges(state.latest), state.ranges).length > 0)
         timer = setTimeout(paintAgain, retryMs);
     });
     return () => clearTimeout(timer);

@@ -1,7 +1,7 @@
 // Writes a job's results table as a workbook. Import this module lazily, because it needs fflate.
 import { workbookChunks } from '../table/xlsx/write-workbook.ts';
-import type { TableLayout, TableRow } from './result-columns.ts';
-import { resultsGrid } from './results-grid.ts';
+import type { TableRow } from './result-columns.ts';
+import { resultsGrid, type GridLayout } from './results-grid.ts';
 
 /**
  * The input's cells are those that the code got, so that its numbers are numbers here too.
@@ -9,8 +9,8 @@ import { resultsGrid } from './results-grid.ts';
  */
 export const resultsXlsx = (
   rows: readonly TableRow[],
-  layout: TableLayout = {},
-): Uint8Array<ArrayBuffer>[] =>
+  layout: GridLayout = {},
+): Generator<Uint8Array<ArrayBuffer>> =>
   workbookChunks(
     resultsGrid(rows, layout, (columns, row) => columns.map((column) => column.cellOf(row))),
   );

@@ -4,7 +4,7 @@ import { openWorkbook } from '../workbook.ts';
 import { workbookChunks } from './write-workbook.ts';
 
 const gridOf = (rows: readonly (readonly unknown[])[]) =>
-  openWorkbook(Buffer.concat(workbookChunks(rows)), 'Results').grid;
+  openWorkbook(Buffer.concat([...workbookChunks(rows)]), 'Results').grid;
 
 it('any text reads back exactly, and as text', () => {
   const unit = fc.oneof(
@@ -37,7 +37,7 @@ it('numbers and booleans keep their types, and what a sheet has no type for beco
 });
 
 it('refuses a text that Excel would cut', () => {
-  expect(() => workbookChunks([[], [1, 'x'.repeat(32_768)]])).toThrow(
+  expect(() => [...workbookChunks([[], [1, 'x'.repeat(32_768)]])]).toThrow(
     'Cell B2 would have 32,768 characters',
   );
 });

@@ -6,7 +6,7 @@ import { columnName, sheetRowsMax } from './cell-address.ts';
 
 /** Excel would cut a longer text. */
 const cellCharsMax = 32_767;
-const bufferedCharsMax = 1024 * 1024;
+const bufferedCharsMax = 128 * 1024;
 
 const schemas = 'http://schemas.openxmlformats.org';
 const relations = `${schemas}/officeDocument/2006/relationships`;
@@ -35,13 +35,15 @@ const fixedParts = {
  * CSV.
  * @throws RangeError if a spreadsheet cannot hold the rows
  */
-export function workbookChunks(rows: Iterable<readonly unknown[]>): Uint8Array<ArrayBuffer>[] {
+export function* workbookChunks(
+  rows: Iterable<readonly unknown[]>,
+): Generator<Uint8Array<ArrayBuffer>> {
   const chunks: Uint8Array<ArrayBuffer>[] = [];
   const zip = new Zip((error, chunk) => {
     if (error !== null) throw error;
     chunks.push(chunk as Uint8Array<ArrayBuffer>);
   });
-  const add = (path: string, pieces: Iterable<string>) => {
+  function* add(path: string, pieces: Iterable<string>) {
     const file = new ZipDeflate(path, { level: 1 });
     zip.add(file);
     let xml = '<?xml version="1.0" encoding="UTF-8" standalone="yes"?>\n';
@@ -50,13 +52,14 @@ export function workbookChunks(rows: Iterable<readonly unknown[]>): Uint8Array<A
       if (xml.length < bufferedCharsMax) continue;
       file.push(strToU8(xml));
       xml = '';
+      yield* chunks.splice(0);
     }
     file.push(strToU8(xml), true);
-  };
-  for (const [path, xml] of Object.entries(fixedParts)) add(path, [xml]);
-  add('xl/worksheets/sheet1.xml', sheetXml(rows));
+  }
+  for (const [path, xml] of Object.entries(fixedParts)) yield* add(path, [xml]);
+  yield* add('xl/worksheets/sheet1.xml', sheetXml(rows));
   zip.end();
-  return chunks;
+  yield* chunks;
 }
 
 function* sheetXml(rows: Iterable<readonly unknown[]>): Generator<string> {
