@@ -1,6 +1,7 @@
-// Checks a page with axe in light and dark mode, and that it fits a phone.
+// Checks a page with axe in light and dark mode, and its layout on a desktop and a phone.
 import axe from 'axe-core';
 import type { Page } from 'playwright';
+import { obscuredControls } from './layout.ts';
 
 declare global {
   interface Window {
@@ -20,10 +21,13 @@ export async function createAccessibilityChecker(
       await page.emulateMedia({ colorScheme, reducedMotion: 'reduce' });
       wrong.push(...(await violations(page, `${where} (${colorScheme})`, colorScheme === 'light')));
     }
-    await page.setViewportSize({ width: 390, height: 844 });
-    const over = await page.evaluate(() => document.documentElement.scrollWidth - innerWidth);
-    if (over > 0) wrong.push(`${where}: ${over} px wider than 390`);
-    await page.setViewportSize({ width: 1360, height: 860 });
+    for (const width of [390, 1360]) {
+      await page.setViewportSize({ width, height: 860 });
+      const faults = await obscuredControls(page);
+      const over = await page.evaluate(() => document.documentElement.scrollWidth - innerWidth);
+      if (over > 0) faults.push(`the page is ${over} px too wide`);
+      wrong.push(...faults.map((fault) => `${where} (${width} px): ${fault}`));
+    }
   };
   return { look, wrong };
 }

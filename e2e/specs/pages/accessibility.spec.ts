@@ -1,22 +1,28 @@
-// Every page passes axe in light and dark mode, and fits a phone screen.
+// Every page passes axe in light and dark mode, and covers or cuts off no control, even on a phone.
 import type { Page } from 'playwright';
 import { createAccessibilityChecker } from '../../harness/accessibility.ts';
 import { hostSample, typeCall } from '../../harness/app-pages.ts';
 import { expect, test } from '../../harness/cluster.ts';
+import { writeCode } from '../../harness/code-editor.ts';
 import { goTo } from '../../harness/navigation.ts';
 import { donate } from '../../harness/profile.ts';
 
-const code = `export default (n, task) => {
+/** Has no place where a line could break. */
+const longWord = 'long_'.repeat(24);
+const longComment = `// ${longWord}\n`.repeat(40);
+const code = `${longComment}export default (n, task) => {
   if (n === 3) { task.log('about to fail'); throw new RangeError('No room at ' + n); }
-  if (n === 5) throw new TypeError('Of another kind');
-  return { n, root: Math.sqrt(n) };
+  if (n === 5) throw new TypeError('Of another kind: ${longWord}');
+  return { n, root: Math.sqrt(n), note: '${longWord}' };
 };`;
 const reduce = `export default (values) => ({
   heatmap: { x: [0, 1], y: [0, 1], values: [[0, 1], [1, 0]], xLabel: 'across', yLabel: 'up' },
   lines: { x: values.map((v) => v.n), series: [{ name: 'root', y: values.map((v) => v.root) }], xLabel: 'n', yLabel: 'root' },
 });`;
 
-test('every page passes axe in light and dark mode, and fits a phone', async ({ cluster }) => {
+test('every page passes axe in light and dark mode, and shows its controls at both widths', async ({
+  cluster,
+}) => {
   const { page } = await cluster.join();
   const { look, wrong } = await createAccessibilityChecker(page);
   // Before and after the user consents to donating.
@@ -31,16 +37,20 @@ test('every page passes axe in light and dark mode, and fits a phone', async ({ 
         inputs: { range: [0, 40] },
       });
       const whole = await globalThis.lull.submit({
-        name: 'Drawn',
+        name: `Drawn ${spec.longWord}`,
+        purpose: { text: spec.longWord },
         code: spec.code.replaceAll('n === ', 'n < 0 && n === '),
         reduce: spec.reduce,
         inputs: { range: [0, 40] },
       });
-      const text = await globalThis.lull.put('some text', { name: 'a.txt', type: 'text/plain' });
+      const text = await globalThis.lull.put('some text', {
+        name: `${spec.longWord}.txt`,
+        type: 'text/plain',
+      });
       await Promise.all([failing.done, whole.done]);
       return [failing.id, whole.id, text.object];
     },
-    { code, reduce },
+    { code, reduce, longWord },
   );
   for (const path of [
     '/',
@@ -59,11 +69,18 @@ test('every page passes axe in light and dark mode, and fits a phone', async ({ 
     await look(path);
   }
   await goTo(page, `/data/${ids[2]}`);
-  await expect(page.getByRole('heading', { name: 'a.txt' })).toBeVisible();
+  await expect(page.getByRole('heading', { name: `${longWord}.txt` })).toBeVisible();
   await look('an object');
   await goTo(page, '/jobs/new');
   await page.getByRole('button', { name: 'Monte Carlo' }).click();
   await expect(page.getByLabel('Reduce')).toHaveAttribute('contenteditable', 'true');
+  await page.getByLabel('Name', { exact: true }).fill(longWord);
+  for (const label of ['Code', 'Arguments', 'Reduce step'])
+    await writeCode(page, longComment, label);
+  await page
+    .getByLabel('Shared files', { exact: true })
+    .setInputFiles({ name: `${longWord}.txt`, mimeType: 'text/plain', buffer: Buffer.from('a') });
+  await page.getByText('Limits, priority, retention').click();
   await look('/jobs/new');
   await goTo(page, `/jobs/${ids[0]}`);
   await expect(page.getByRole('cell', { name: 'Error: No room at 3' })).toBeVisible();
@@ -99,6 +116,8 @@ async function lookAtApps(page: Page, look: (where: string) => Promise<void>): P
     await typeCall(page, "select 1 as id, 'tea' as drink union select 2, null"),
   ).toContainText('2 rows');
   await page.getByText('open to anybody').click();
+  await page.getByText('Code and upgrade').click();
+  await expect(page.getByLabel('Code', { exact: true })).toHaveAttribute('contenteditable', 'true');
   await look('the SQL sample');
   await page.getByLabel('Only people I invite').check();
   await page.getByRole('button', { name: 'Save' }).click();
@@ -116,6 +135,7 @@ async function lookAtApps(page: Page, look: (where: string) => Promise<void>): P
   await look('/apps');
   await goTo(page, '/apps/new');
   await expect(page.getByLabel('Code', { exact: true })).toHaveAttribute('contenteditable', 'true');
+  await writeCode(page, longComment);
   await look('own code');
   await goTo(page, '/');
   await expect(page.getByRole('button', { name: 'Never run Whiteboard' })).toBeVisible();

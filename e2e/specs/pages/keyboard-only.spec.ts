@@ -131,10 +131,7 @@ test('a new user maps 10 000 lines and downloads a CSV with the keyboard alone',
 
 test('JavaScript, Python and a program are submitted with the keyboard alone', async () => {
   const { page } = group.submitter;
-  /**
-   * In the editor, Tab indents unless Escape precedes it. The first Escape only closes the
-   * completions.
-   */
+  /** In the editor, Tab indents unless Escape precedes it. */
   const focus = async (field: Locator) => {
     for (let tabs = 0; tabs < 80; tabs++) {
       if (
@@ -143,7 +140,7 @@ test('JavaScript, Python and a program are submitted with the keyboard alone', a
         )
       )
         return;
-      for (const key of ['Escape', 'Escape', 'Tab']) await page.keyboard.press(key);
+      for (const key of ['Escape', 'Tab']) await page.keyboard.press(key);
     }
     throw new Error(`Tab does not lead to ${String(field)}`);
   };

@@ -14,12 +14,14 @@ test('the editor completes and checks the task API, a generator creates the item
   await page.getByLabel('Name', { exact: true }).fill('Pairs');
   const code = page.getByLabel('Code', { exact: true });
   await expect(code).toHaveAttribute('contenteditable', 'true');
+  await test.step('the editor follows the keys', () => typeInEditor(page));
   await code.click();
   await page.keyboard.press('ControlOrMeta+a');
   await page.keyboard.type('export default ({ a, b }, it) => it.');
   await expect(page.getByRole('option', { name: /^random/ })).toBeVisible();
   await page.keyboard.type('inde');
   await expect(page.getByRole('option', { name: /^index/ })).toBeVisible();
+  await page.keyboard.press('ArrowDown');
   await page.keyboard.press('Enter');
   await page.keyboard.type('(1) + it.foo + a * b;');
   // Both are marked, and explained on hover.
@@ -106,6 +108,54 @@ test('the editor completes and checks the task API, a generator creates the item
 
   await test.step('a typed job on a table feeds a second job', () => chainTypedJobs(page));
 });
+
+async function typeInEditor(page: Page): Promise<void> {
+  const { keyboard } = page;
+  const code = page.getByLabel('Code', { exact: true });
+  const lines = code.locator('.cm-line');
+  const completions = page.getByRole('listbox', { name: 'Completions' });
+  const typeUntilCompleted = async (text: string) => {
+    await keyboard.type(text);
+    await expect(completions).toBeVisible();
+  };
+  // Enter in a field submits nothing, so nothing is found to be missing.
+  await keyboard.press('Enter');
+  await page.getByRole('radio', { name: 'Python' }).press('Space');
+  await expect(page.locator('[aria-invalid=true]')).toHaveCount(0);
+  await keyboard.press('Tab');
+  await expect(code).toBeFocused();
+  await keyboard.press('Tab');
+  await expect(code).not.toBeFocused();
+
+  await code.click();
+  await keyboard.press('ControlOrMeta+a');
+  const typed = ['import numpy as np', 'import os', 'x = None'];
+  for (const line of typed) {
+    await typeUntilCompleted(line);
+    await keyboard.press('Enter');
+  }
+  await typeUntilCompleted('enumer');
+  for (const key of ['Tab', 'Tab', 'Enter', 'Tab']) await keyboard.press(key);
+  await typeUntilCompleted('pri');
+  for (const key of ['Escape', 'Tab']) await keyboard.press(key);
+  await expect(code).not.toBeFocused();
+  expect(await lines.allTextContents()).toEqual([...typed, 'enumerate', '    pri']);
+
+  await code.click();
+  await keyboard.type(`${'\n'.repeat(40)}last`);
+  // The line is neither outside the editor nor under the submit bar.
+  await expect
+    .poll(() =>
+      lines.last().evaluate((line) => {
+        const { x, y, height } = line.getBoundingClientRect();
+        return (
+          (line.getRootNode() as ShadowRoot).elementFromPoint(x + 200, y + height / 2) === line
+        );
+      }),
+    )
+    .toBe(true);
+  await page.getByRole('radio', { name: 'JavaScript' }).press('Space');
+}
 
 const typedCode = `import type { Task } from 'lull';
 enum Size { Small, Large }

@@ -1,21 +1,21 @@
 // CodeMirror in a shadow root, where it uses adopted style sheets. The site's CSP allows those, but
 // not <style> elements.
-import { closeBrackets, closeBracketsKeymap, completionKeymap } from '@codemirror/autocomplete';
-import { defaultKeymap, history, historyKeymap, indentWithTab } from '@codemirror/commands';
+import { closeBrackets, closeBracketsKeymap } from '@codemirror/autocomplete';
+import { defaultKeymap, history, historyKeymap } from '@codemirror/commands';
 import {
   bracketMatching,
   HighlightStyle,
   indentOnInput,
-  indentUnit,
   syntaxHighlighting,
 } from '@codemirror/language';
 import { linter, lintKeymap } from '@codemirror/lint';
-import { EditorState } from '@codemirror/state';
+import { EditorState, Transaction } from '@codemirror/state';
 import { drawSelection, EditorView, keymap, lineNumbers } from '@codemirror/view';
 import { tags } from '@lezer/highlight';
-import { useEffect, useRef } from 'react';
+import { useEffect, useRef, useState } from 'react';
 import type { CodeLanguage } from '../draft/runtime-forms.ts';
 import { appLanguage, javascriptLanguage } from './javascript-support.ts';
+import { tabKey } from './editor-keys.ts';
 import { jsonLanguage } from './language-support.ts';
 import { pythonLanguage } from './python-support.ts';
 
@@ -24,14 +24,19 @@ const theme = EditorView.theme({
     font: '13px / 1.55 var(--mono)',
     color: 'var(--ink)',
     background: 'var(--bg)',
-    border: '1px solid var(--edge)',
+    border: '1px solid var(--code-edge)',
     borderRadius: '9px',
-    height: '100%',
     overflow: 'hidden',
   },
   '&.cm-focused': { outline: '2px solid var(--tide-ink)', outlineOffset: '2px' },
-  '&.wrong': { borderColor: 'var(--coral)' },
-  '.cm-scroller': { fontFamily: 'inherit', lineHeight: 'inherit', minHeight: 'var(--code-height)' },
+  '.cm-scroller': {
+    fontFamily: 'inherit',
+    lineHeight: 'inherit',
+    maxHeight: 'var(--code-height-max)',
+    overflow: 'auto',
+  },
+  // A click below the last line must reach the text too.
+  '.cm-content, .cm-gutter': { minHeight: 'var(--code-height)' },
   '.cm-content': { caretColor: 'var(--ink)', padding: '8px 0' },
   '.cm-cursor': { borderLeftColor: 'var(--ink)' },
   '&.cm-focused > .cm-scroller > .cm-selectionLayer .cm-selectionBackground, .cm-selectionBackground':
@@ -46,7 +51,7 @@ const theme = EditorView.theme({
     color: 'var(--ink)',
     border: '1px solid var(--edge)',
     borderRadius: '9px',
-    maxWidth: '420px',
+    maxWidth: 'min(420px, 95vw)',
     overflow: 'hidden',
   },
   '.cm-tooltip.cm-tooltip-autocomplete > ul': { font: '13px / 1.5 var(--mono)' },
@@ -111,6 +116,14 @@ const typeOver = EditorView.domEventHandlers({
   },
 });
 
+/** CodeMirror ignores the page's scroll padding, and so leaves the cursor under a sticky bar. */
+const followCursor = EditorView.updateListener.of(({ transactions, view }) => {
+  if (!transactions.some(({ scrollIntoView }) => scrollIntoView)) return;
+  requestAnimationFrame(() =>
+    view.dom.querySelector('.cm-cursor-primary')?.scrollIntoView({ block: 'nearest' }),
+  );
+});
+
 const languages = {
   js: javascriptLanguage('(item, task) => result'),
   reduce: javascriptLanguage('(values, task) => value', 'reduce'),
@@ -122,6 +135,8 @@ const languages = {
 
 export interface CodeEditorProps {
   readonly label: string;
+  /** Names the text, if the editor shows several in turn. Each keeps its cursor and history. */
+  readonly path: string;
   readonly value: string;
   readonly lines: number;
   readonly wrong: boolean;
@@ -132,9 +147,9 @@ export interface CodeEditorProps {
   readonly onWarnings: (warnings: readonly string[]) => void;
 }
 
-/** Tab indents. After Escape it moves the focus, so the editor is no keyboard trap. */
 export function CodeEditor({
   label,
+  path,
   value,
   lines,
   wrong,
@@ -145,6 +160,7 @@ export function CodeEditor({
 }: CodeEditorProps) {
   const host = useRef<HTMLDivElement>(null);
   const view = useRef<EditorView | null>(null);
+  const [hiddenStates] = useState(() => new Map<string, EditorState>());
   const changed = useRef(onChange);
   changed.current = onChange;
   useEffect(() => {
@@ -155,64 +171,67 @@ export function CodeEditor({
       onWarnings(support.warnings?.(checked) ?? []);
       return support.check(checked);
     };
+    const key = `${language} ${path}`;
     const editor = new EditorView({
       root,
       parent: root,
-      state: EditorState.create({
-        doc: value,
-        extensions: [
-          theme,
-          syntaxHighlighting(colours),
-          lineNumbers(),
-          EditorView.lineWrapping,
-          history(),
-          drawSelection(),
-          indentOnInput(),
-          indentUnit.of(language === 'python' ? '    ' : '  '),
-          bracketMatching(),
-          closeBrackets(),
-          support.extensions,
-          typeOver,
-          linter(check, { delay: 400 }),
-          keymap.of([
-            ...closeBracketsKeymap,
-            ...completionKeymap,
-            ...historyKeymap,
-            ...lintKeymap,
-            ...defaultKeymap,
-            indentWithTab,
-          ]),
-          EditorView.contentAttributes.of({
-            'aria-label': label,
-            'aria-description': hint,
-            // Already focusable; this tells accessibility checkers that the region can be scrolled
-            // by keyboard.
-            tabindex: '0',
-            spellcheck: 'false',
-            autocapitalize: 'off',
-            autocorrect: 'off',
-          }),
-          EditorView.updateListener.of((update) => {
-            if (update.docChanged) changed.current(update.state.doc.toString());
-          }),
-        ],
-      }),
+      state:
+        hiddenStates.get(key) ??
+        EditorState.create({
+          doc: value,
+          extensions: [
+            theme,
+            syntaxHighlighting(colours),
+            lineNumbers(),
+            EditorView.lineWrapping,
+            history(),
+            drawSelection(),
+            indentOnInput(),
+            bracketMatching(),
+            closeBrackets(),
+            support.extensions,
+            typeOver,
+            followCursor,
+            tabKey,
+            linter(check, { delay: 400 }),
+            keymap.of([...closeBracketsKeymap, ...historyKeymap, ...lintKeymap, ...defaultKeymap]),
+            EditorView.contentAttributes.of({
+              'aria-label': label,
+              // Already focusable; this tells accessibility checkers that the region can be scrolled
+              // by keyboard.
+              tabindex: '0',
+              spellcheck: 'false',
+              autocapitalize: 'off',
+              autocorrect: 'off',
+            }),
+            EditorView.updateListener.of(({ transactions, state }) => {
+              const isEdit = (each: Transaction) =>
+                each.docChanged && !each.annotation(Transaction.remote);
+              if (transactions.some(isEdit)) changed.current(state.doc.toString());
+            }),
+          ],
+        }),
     });
     view.current = editor;
     return () => {
       view.current = null;
+      hiddenStates.set(key, editor.state);
       editor.destroy();
     };
     // oxlint-disable-next-line react/exhaustive-deps -- the editor owns its text; the next effect applies outside changes
-  }, [label, hint, language]);
+  }, [language, path]);
   useEffect(() => {
     const editor = view.current;
     if (editor === null) return;
     if (editor.state.doc.toString() !== value)
-      editor.dispatch({ changes: { from: 0, to: editor.state.doc.length, insert: value } });
-    editor.dom.classList.toggle('wrong', wrong);
+      editor.dispatch({
+        changes: { from: 0, to: editor.state.doc.length, insert: value },
+        annotations: Transaction.remote.of(true),
+      });
+    editor.contentDOM.setAttribute('aria-description', hint);
     editor.contentDOM.setAttribute('aria-invalid', String(wrong));
-  }, [value, wrong]);
+    // oxlint-disable-next-line react/exhaustive-effect-dependencies -- the last two replace the editor
+  }, [value, wrong, hint, language, path]);
   return (
     <div ref={host} className={lines > 8 ? 'code-editor tall' : 'code-editor'} data-wrong={wrong} />
   );

@@ -1,4 +1,4 @@
-import { lazy, Suspense, useId, useState } from 'react';
+import { lazy, Suspense, useState, type ReactNode } from 'react';
 import { Notice } from '../../shell/shell.tsx';
 import type { CodeLanguage } from '../draft/runtime-forms.ts';
 import type { CodeEditorProps } from './code-editor.tsx';
@@ -28,38 +28,47 @@ const PlainCode = ({ label, value, lines, wrong, onChange }: CodeEditorProps) =>
 /** A code editor with completion for `task` and live diagnostics. */
 export function CodeField({
   label,
+  path = '',
   value,
   rows,
   error,
   hint,
   language,
   onChange,
+  children,
 }: {
   label: string;
+  /** Which of several files is shown. */
+  path?: string;
   value: string;
   rows: number;
   error: string | undefined;
   hint: string;
   language: CodeLanguage;
   onChange: (value: string) => void;
+  /** Shown between the label and the editor. */
+  children?: ReactNode;
 }) {
-  const id = useId();
+  const isTall = rows > 8;
+  const fullHint = isTall ? `${hint} Tab indents; press Esc, then Tab, to move on.` : hint;
   const [warnings, setWarnings] = useState<readonly string[]>([]);
   const shared: CodeEditorProps = {
     label,
+    path,
     value,
     lines: rows,
     wrong: error !== undefined,
-    hint,
+    hint: fullHint,
     language,
     onChange,
     onWarnings: setWarnings,
   };
   return (
-    <div className={rows > 8 ? 'field code-field tall' : 'field code-field'}>
+    <div className={isTall ? 'field code-field tall' : 'field code-field'}>
       <span className="label" aria-hidden="true">
         {label}
       </span>
+      {children}
       <Suspense
         fallback={
           <textarea
@@ -77,11 +86,10 @@ export function CodeField({
         <CodeEditor {...shared} />
       </Suspense>
       <span
-        id={`${id}-hint`}
         className={error === undefined ? 'hint' : 'hint wrong'}
         role={error === undefined ? undefined : 'alert'}
       >
-        {error ?? hint}
+        {error ?? fullHint}
       </span>
       <div className="code-warnings" aria-live="polite">
         {warnings.map((warning) => (

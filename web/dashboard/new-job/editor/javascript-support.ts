@@ -1,5 +1,5 @@
 // TypeScript and JavaScript support for the code editor: completion, hover help and diagnostics.
-import { autocompletion, type CompletionContext } from '@codemirror/autocomplete';
+import type { CompletionContext } from '@codemirror/autocomplete';
 import {
   javascript,
   localCompletionSource,
@@ -16,6 +16,7 @@ import { toJavaScript } from '../../../data/text/code/compile-module.ts';
 import { ParsedModule } from '../../../data/text/code/parsed-module.ts';
 import { moduleError } from '../draft/code-validation.ts';
 import type { CodeDiagnostic } from './diagnostics.ts';
+import { completionsFrom } from './editor-keys.ts';
 import {
   diagnosticOf,
   memberCompletions,
@@ -94,10 +95,7 @@ export function checkModule(doc: Text, shape: string): CodeDiagnostic[] {
 export const javascriptLanguage = (shape: string, role: FunctionRole = 'item'): EditorLanguage => ({
   extensions: [
     javascript({ typescript: true }),
-    autocompletion({
-      override: [completeTask, localCompletionSource, completeGlobals],
-      icons: false,
-    }),
+    completionsFrom(completeTask, localCompletionSource, completeGlobals),
     memberHelp((state, at) => analysisOf(state.doc)?.memberAt(at)),
   ],
   check: ({ state }) => checkModule(state.doc, shape),
@@ -111,7 +109,7 @@ export const javascriptLanguage = (shape: string, role: FunctionRole = 'item'): 
 export const appLanguage: EditorLanguage = {
   extensions: [
     javascript({ typescript: true }),
-    autocompletion({ override: [localCompletionSource, completeGlobals], icons: false }),
+    completionsFrom(localCompletionSource, completeGlobals),
   ],
   check({ state: { doc } }) {
     const code = compile(doc);

@@ -1,10 +1,12 @@
 // Python support for the code editor: completion, hover help and diagnostics.
-import { autocompletion, type CompletionContext } from '@codemirror/autocomplete';
+import type { CompletionContext } from '@codemirror/autocomplete';
 import { globalCompletion, localCompletionSource, python } from '@codemirror/lang-python';
+import { indentUnit } from '@codemirror/language';
 import type { EditorState } from '@codemirror/state';
 import { taskMembers, type TaskMember } from 'virtual:task-members';
 import { pythonSyntaxError } from '../../../data/text/code/python-syntax.ts';
 import { pythonError } from '../draft/code-validation.ts';
+import { completionsFrom } from './editor-keys.ts';
 import {
   diagnosticOf,
   memberHelp,
@@ -55,10 +57,8 @@ function completeTask(context: CompletionContext) {
 export const pythonLanguage = (name: 'run' | 'reduce'): EditorLanguage => ({
   extensions: [
     python(),
-    autocompletion({
-      override: [completeTask, localCompletionSource, globalCompletion],
-      icons: false,
-    }),
+    indentUnit.of('    '),
+    completionsFrom(completeTask, localCompletionSource, globalCompletion),
     memberHelp((state, at) => analysisOf(state).memberAt(at)),
   ],
   check({ state }) {

@@ -94,7 +94,7 @@ export function CodeCard({
           value={codeOf(draft)}
           error={wrong('Code')}
           language={editors[runtime].code.language}
-          hint={`${editors[runtime].code.hint} Tab indents; press Esc, then Tab, to move on.`}
+          hint={editors[runtime].code.hint}
           onChange={write}
         />
       )}
