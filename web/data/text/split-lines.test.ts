@@ -32,7 +32,7 @@ describe('LineReader', () => {
     [
       'UTF-16 without a mark',
       utf16('Zoë\nAnna\n'),
-      'Line 1 contains a NUL byte, which suggests UTF-16 without a byte-order mark',
+      'Line 1 contains a NUL byte, so the file is binary, or UTF-16 without a byte-order mark',
     ],
     [
       'Windows-1252',

@@ -2,6 +2,7 @@
 // all read lines through this file.
 import { concatBytes } from '../../kernel/lib/bytes/bytes.ts';
 import { segmentBytesMax } from '../../kernel/limits.ts';
+import { binaryFormatOf } from './file-format.ts';
 
 /** LF, CR LF, or CR alone, as spreadsheets save it for the Mac. */
 const lineEnd = /\r\n?|\n/;
@@ -39,6 +40,7 @@ export class LineReader {
   /** The start of an unfinished line. */
   #rest = '';
   #read = 0;
+  #binaryFormat: string | undefined;
 
   constructor(private readonly encoding?: string) {}
 
@@ -75,6 +77,7 @@ export class LineReader {
         this.#head = bytes;
         return '';
       }
+      this.#binaryFormat = binaryFormatOf(bytes);
       const encoding = this.encoding ?? encodingOf(bytes);
       this.#decoders = {
         strict: new TextDecoder(encoding, { fatal: true }),
@@ -88,7 +91,7 @@ export class LineReader {
       throw this.#errorAt(
         text,
         nul,
-        'contains a NUL byte, which suggests UTF-16 without a byte-order mark',
+        'contains a NUL byte, so the file is binary, or UTF-16 without a byte-order mark',
       );
     try {
       this.#decoders.strict.decode(bytes, { stream: more });
@@ -104,6 +107,7 @@ export class LineReader {
   }
 
   #errorAt(text: string, at: number, what: string): NotTextError {
+    if (this.#binaryFormat) return new NotTextError(`The file is ${this.#binaryFormat}, not text.`);
     const line = this.#read + (this.#held + text.slice(0, at)).split(lineEnd).length;
     return new NotTextError(`Line ${line.toLocaleString('en')} ${what}. ${remedy}`);
   }

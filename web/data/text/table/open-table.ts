@@ -1,4 +1,5 @@
 // Opens a file or a string as a grid of cells, detecting its format, encoding and separator.
+import { binaryFormatOf } from '../file-format.ts';
 import type { Separator } from './separators.ts';
 import type { TableOptions } from './options.ts';
 import {
@@ -32,6 +33,11 @@ export function openText(source: Uint8Array | string, options: TableOptions): Op
       new TextDecoder('utf-16le').decode(source).includes('EncryptedPackage')
         ? 'The workbook is encrypted. Save a copy without a password.'
         : 'The old .xls format is not supported. Save the workbook as .xlsx or CSV.',
+    );
+  const format = typeof source === 'string' ? undefined : binaryFormatOf(source);
+  if (format !== undefined)
+    throw new TableError(
+      `The file is ${format}, but a table must be CSV, TSV or .xlsx. ${format.endsWith('archive') ? 'Unpack it first.' : 'Convert it, or use it as a file.'}`,
     );
   const tooLarge = tableSizeError(source.length, source);
   if (tooLarge !== undefined) throw new TableError(tooLarge);
