@@ -57,7 +57,7 @@ export function ProgramFields({
       ) : (
         <CodeField
           label="Code"
-          language="app"
+          language="module"
           rows={14}
           value={code}
           error={undefined}

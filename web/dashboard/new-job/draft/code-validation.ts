@@ -5,13 +5,22 @@ import { codeBytesMax } from '../../../kernel/limits.ts';
 
 const tooLong = `The code exceeds ${codeBytesMax / 2 ** 20} MiB. Move large data into a shared file.`;
 
-export function moduleError(code: string, shape: string): string | null {
+const withoutComments = (code: string) => code.replace(/\/\*[\s\S]*?\*\/|^\s*\/\/.*$/gm, '');
+
+/** For a module whose imports will be linked. */
+export function entryError(code: string, shape: string): string | null {
   if (code.trim() === '') return `There is no code. Write an ES module: export default ${shape}`;
   if (code.length > codeBytesMax) return tooLong;
-  const bare = code.replace(/\/\*[\s\S]*?\*\/|^\s*\/\/.*$/gm, '');
   // In a bundle, "/*" within a string can seem to comment out the export.
-  if (!hasDefaultExport(bare) && !/^export \{[^}]* as default\b/m.test(code))
+  if (!hasDefaultExport(withoutComments(code)) && !/^export \{[^}]* as default\b/m.test(code))
     return `The code exports no default function. Write: export default ${shape}`;
+  return null;
+}
+
+export function moduleError(code: string, shape: string): string | null {
+  const error = entryError(code, shape);
+  if (error !== null) return error;
+  const bare = withoutComments(code);
   if (
     /^\s*import\b(?!\s*[.(]|\s+type\s*\{)/m.test(bare) &&
     /\bfrom\s*['"]|^\s*import\s*['"]/m.test(bare)

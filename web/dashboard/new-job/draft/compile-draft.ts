@@ -1,9 +1,11 @@
 // Turns the code of a draft, as it was written, into the code that is tried and submitted.
 import { descriptorOf, type Runtime } from '../../../client/api/runtimes.ts';
-import { compileModule } from '../../../data/text/code/lazy-compiler.ts';
+import { compileModule, compileModules } from '../../../data/text/code/lazy-compiler.ts';
 import { checkingOptions } from './checking-draft.ts';
+import { entryError } from './code-validation.ts';
 import {
   codeOf,
+  modulesOf,
   validateDraft,
   type Draft,
   type DraftValidation,
@@ -18,7 +20,7 @@ export async function compileDraft(written: Draft): Promise<CompiledDraft> {
   const compile = async (field: string, runtime: Runtime, source: string) => {
     if (runtime !== 'js') return source;
     try {
-      return await compileModule(source);
+      return await (field === 'Code' ? compileCode(written) : compileModule(source));
     } catch (error) {
       errors.push({ field, message: (error as Error).message });
       return source;
@@ -37,4 +39,11 @@ export async function compileDraft(written: Draft): Promise<CompiledDraft> {
   const validation = validateDraft(draft);
   if (errors.length === 0) return { ...validation, draft };
   return { ok: false, errors: [...errors, ...(validation.ok ? [] : validation.errors)], draft };
+}
+
+async function compileCode(draft: Draft): Promise<string> {
+  if (draft.modules.length === 0) return compileModule(draft.code.js);
+  const error = entryError(draft.code.js, '(item, task) => result');
+  if (error !== null) throw new Error(error);
+  return compileModules(modulesOf(draft));
 }

@@ -5,6 +5,7 @@ import { defaultRuntime, runtimes, type Runtime } from '../../../kernel/lib/jobs
 import type { JobSpec } from '../../../client/api/types.ts';
 import { jobOptions } from '../../../client/api/job-spec.ts';
 import { valueError } from '../../../client/api/option.ts';
+import type { ModuleFile } from '../../../data/text/code/attached-source.ts';
 import type { StoredValues } from '../../../data/text/json/editable-json.ts';
 import { commandError } from '../../../data/values/wasi/command-line-check.ts';
 import {
@@ -27,12 +28,6 @@ import { parsedTableOf } from './parse-table.ts';
 import { parseJsonField } from './parse-json-field.ts';
 import { editors, reduceEditorOf, runtimeForms } from './runtime-forms.ts';
 
-export interface ModuleFile {
-  /** Includes any folders: 'lib/stats.js'. */
-  readonly path: string;
-  readonly text: string;
-}
-
 export interface Draft extends InputDraft, OptionDraft {
   readonly name: string;
   /** The description and link shown to donors; '' if omitted. */
@@ -43,7 +38,7 @@ export interface Draft extends InputDraft, OptionDraft {
   readonly code: Readonly<Record<Runtime, string>>;
   /** The files that the JavaScript code imports, as they were written. */
   readonly modules: readonly ModuleFile[];
-  /** The path of the JavaScript code among `modules`; '' if there are none. */
+  /** The path of the JavaScript code among `modules`; '' if it was typed here. */
   readonly entryPath: string;
   /** Includes the files of the other runtimes. */
   readonly files: readonly DraftFile[];
@@ -108,6 +103,11 @@ export type DraftValidation =
   | { readonly ok: false; readonly errors: readonly FieldError[] };
 
 export const codeOf = ({ code, runtime }: Draft): string => code[runtime];
+/** The JavaScript code as files, its entry point first. Typed code gets a name. */
+export const modulesOf = ({ code, entryPath, modules }: Draft): ModuleFile[] => [
+  { path: entryPath || 'job.ts', text: code.js },
+  ...modules,
+];
 /** The files that the selected runtime uses. */
 export const activeFilesOf = ({ files, runtime }: Draft): DraftFile[] =>
   files.filter((file) => isUsedByRuntime(file, runtime));

@@ -1,7 +1,7 @@
 // Builds a draft from a sample, or from an earlier job.
 import type { Job } from '../../../client/api/types.ts';
 import { fromManifest } from '../../../client/api/from-manifest.ts';
-import { writtenSourceOf } from '../../../data/text/code/lazy-compiler.ts';
+import { writtenModulesOf, writtenSourceOf } from '../../../data/text/code/lazy-compiler.ts';
 import { unknownInput } from '../../../data/text/csv/missing-result.ts';
 import { hasPlaceholders, toEditable } from '../../../data/text/json/editable-json.ts';
 import { linesOf } from '../../../data/text/split-lines.ts';
@@ -114,6 +114,7 @@ export async function draftOfJob(
   const kept = { ...rest, ...(!(logsFileUse && layers?.length === 1) && { layers }) };
   const { json, stored } = toEditable(decodeForPython(summary.manifest.args) ?? null);
   const args = json === 'null' ? '' : json;
+  const [entry, ...modules] = await writtenModulesOf(code);
   const checking = checkingOf({ redundancy, wrongMax, compare });
   const draft: Draft = {
     ...emptyDraft,
@@ -124,7 +125,9 @@ export async function draftOfJob(
     purpose: purpose?.text ?? '',
     purposeLink: purpose?.link ?? '',
     runtime,
-    code: { ...emptyDraft.code, [runtime]: await writtenSourceOf(code) },
+    code: { ...emptyDraft.code, [runtime]: entry.text },
+    entryPath: entry.path,
+    modules,
     reduce: await writtenSourceOf(reduce ?? ''),
     args,
     storedArgs: { ...stored, [args]: hexOf(summary.manifest.args) },

@@ -15,7 +15,14 @@ interface RuntimeForm {
   readonly awaitsTask: boolean;
 }
 
-export type CodeLanguage = 'js' | 'reduce' | 'python' | 'pythonReduce' | 'app' | 'json';
+export type CodeLanguage =
+  | 'js'
+  | 'entry'
+  | 'reduce'
+  | 'python'
+  | 'pythonReduce'
+  | 'module'
+  | 'json';
 
 interface Editor {
   readonly language: CodeLanguage;

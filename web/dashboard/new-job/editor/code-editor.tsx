@@ -13,8 +13,9 @@ import { EditorState, Transaction } from '@codemirror/state';
 import { drawSelection, EditorView, keymap, lineNumbers } from '@codemirror/view';
 import { tags } from '@lezer/highlight';
 import { useEffect, useRef, useState } from 'react';
+import { entryError } from '../draft/code-validation.ts';
 import type { CodeLanguage } from '../draft/runtime-forms.ts';
-import { appLanguage, javascriptLanguage } from './javascript-support.ts';
+import { javascriptLanguage, moduleLanguage } from './javascript-support.ts';
 import { tabKey } from './editor-keys.ts';
 import { jsonLanguage } from './language-support.ts';
 import { pythonLanguage } from './python-support.ts';
@@ -126,10 +127,11 @@ const followCursor = EditorView.updateListener.of(({ transactions, view }) => {
 
 const languages = {
   js: javascriptLanguage('(item, task) => result'),
+  entry: javascriptLanguage('(item, task) => result', 'item', entryError),
   reduce: javascriptLanguage('(values, task) => value', 'reduce'),
   python: pythonLanguage('run'),
   pythonReduce: pythonLanguage('reduce'),
-  app: appLanguage,
+  module: moduleLanguage,
   json: jsonLanguage,
 } as const;
 

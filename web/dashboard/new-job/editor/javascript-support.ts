@@ -82,31 +82,35 @@ export function completeTask(context: CompletionContext) {
 const completeGlobals = scopeCompletionSource(sandboxScope());
 
 /** Reports syntax errors and misused names. */
-export function checkModule(doc: Text, shape: string): CodeDiagnostic[] {
+export function checkModule(doc: Text, shape: string, errorOf = moduleError): CodeDiagnostic[] {
   const code = compile(doc);
   if (code instanceof CodeError) return [diagnosticOf(code, doc)];
   const { remarks } = analyse(doc, code);
-  const message = code.trim() === '' ? null : moduleError(code, shape);
+  const message = code.trim() === '' ? null : errorOf(code, shape);
   if (message === null) return remarks;
   return [{ from: 0, to: doc.line(1).to, severity: 'error', message }, ...remarks];
 }
 
 /** `shape`: the signature that the module must export, for error messages. */
-export const javascriptLanguage = (shape: string, role: FunctionRole = 'item'): EditorLanguage => ({
+export const javascriptLanguage = (
+  shape: string,
+  role: FunctionRole = 'item',
+  errorOf = moduleError,
+): EditorLanguage => ({
   extensions: [
     javascript({ typescript: true }),
     completionsFrom(completeTask, localCompletionSource, completeGlobals),
     memberHelp((state, at) => analysisOf(state.doc)?.memberAt(at)),
   ],
-  check: ({ state }) => checkModule(state.doc, shape),
+  check: ({ state }) => checkModule(state.doc, shape, errorOf),
   warnings({ state }) {
     const code = compile(state.doc);
     return code instanceof CodeError ? [] : checkFunction(code, role).refusals;
   },
 });
 
-/** An app has no default export, and its `task` differs from a job's. */
-export const appLanguage: EditorLanguage = {
+/** For an app or an imported file, which need no default export and get no job's `task`. */
+export const moduleLanguage: EditorLanguage = {
   extensions: [
     javascript({ typescript: true }),
     completionsFrom(localCompletionSource, completeGlobals),

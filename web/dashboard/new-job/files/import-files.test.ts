@@ -113,6 +113,38 @@ describe('importing files', () => {
     ).not.toHaveProperty('name');
   });
 
+  it('keeps modules as they were written, and takes a new version of one', async () => {
+    const main =
+      "import f from './lib/f';\nimport n from './n.json';\nexport default () => f(n);\n";
+    const first = await take({
+      'lib/f.ts': 'export default 1;\n',
+      'main.ts': main,
+      'other.json': '2',
+    });
+    expect(first).toMatchObject({
+      entryPath: 'main.ts',
+      code: { js: main },
+      paths: ['data other.json'],
+    });
+    expect(first.message).toContain('main.ts imports ./n.json, which is not among the files');
+    const second = await take({ 'f.ts': 'export default 2;\n', 'n.json': '3\n' }, first);
+    expect(second.code.js).toBe(main);
+    expect(second.modules).toEqual([
+      { path: 'lib/f.ts', text: 'export default 2;\n' },
+      { path: 'n.json', text: '3\n' },
+    ]);
+    expect((await take({ 'new.js': 'export default 1' }, second)).modules).toEqual([]);
+  });
+
+  it.each([
+    [{ 'a.js': 'export const a = 1;' }, 'None of these modules has a default export'],
+    [{ 'a.js': 'export default 1', 'b.js': 'export default 2' }, 'a.js and b.js both have a'],
+    [{ 'fit.R': 'x <- 1', 'a.csv': 'a' }, 'fit.R is an R script, which donors cannot run.'],
+    [{ 'sim.cpp': '' }, 'Compile it for WASI'],
+  ])('says why it cannot use %j', (files, message) =>
+    expect(take(files as Record<string, string>)).rejects.toThrow(message),
+  );
+
   it('reports why a program cannot run', async () => {
     const { files } = await take({ 'a.wasm': 'MZ\u0090' });
     expect(files[0]!.problem).toMatch(/^is not a WebAssembly module/);

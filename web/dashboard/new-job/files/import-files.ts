@@ -2,6 +2,8 @@
 import { runtimeOfFile, type Runtime } from '../../../client/api/runtimes.ts';
 import { textIn } from '../../../data/text/split-lines.ts';
 import type { PickedFile } from '../../components/choose-files.tsx';
+import { arrangeModules, isImportedBy } from './arrange-modules.ts';
+import { otherLanguageError } from './other-languages.ts';
 import { inputFromFiles } from './input-from-files.ts';
 import type { Draft } from '../draft/draft.ts';
 import { draftFileOf, withFiles, type DraftFile } from '../draft/draft-files.ts';
@@ -18,6 +20,7 @@ export interface ImportedFiles {
 
 const isModule = ({ path }: PickedFile) => runtimeOfFile(path) === 'js';
 const isPython = ({ path }: PickedFile) => runtimeOfFile(path) === 'python';
+const isJson = ({ path }: PickedFile) => /\.json$/i.test(path);
 const isNotebook = ({ path }: PickedFile) => /\.ipynb$/i.test(path);
 const isProgram = ({ path }: PickedFile) => /\.wasm$/i.test(path);
 const isWheel = ({ path }: PickedFile) => /\.whl$/i.test(path);
@@ -29,13 +32,21 @@ export async function importFiles(
 ): Promise<ImportedFiles> {
   const picked = withoutRoot(chosen.filter(({ path }) => !isSystemPath(path)));
   if (picked.length === 0) throw new Error('The selection contains no usable files.');
-  const code = await codeIn(picked);
+  const code = await codeIn(draft, picked);
+  // A program may be an interpreter, which reads its scripts as shared files.
+  if (code.runtime === null && draft.runtime !== 'wasi' && !picked.some(isProgram))
+    refuseOtherLanguages(picked);
   const rest = without(picked, code.used);
   const roleOf = (each: PickedFile) =>
     isProgram(each) && code.runtime === null ? 'program' : isWheel(each) ? 'package' : 'data';
   const input =
     code.runtime !== null || rest.some((each) => roleOf(each) === 'program')
-      ? await inputIn(draft, rest, roleOf, code.text ?? '')
+      ? await inputIn(
+          draft,
+          rest,
+          roleOf,
+          [code.text, ...(code.linked?.modules ?? []).map(({ text }) => text)].join('\n'),
+        )
       : null;
   const shared = without(rest, input?.used);
   const added = await Promise.all(
@@ -54,6 +65,7 @@ export async function importFiles(
     change: {
       runtime,
       code: { ...draft.code, [runtime]: text },
+      ...code.linked,
       files: withFiles(draft.files, added),
       ...input?.change,
       ...(draft.name === '' &&
@@ -63,6 +75,11 @@ export async function importFiles(
       .filter((each) => each !== '')
       .join(' '),
   };
+}
+
+function refuseOtherLanguages(picked: readonly PickedFile[]): void {
+  const error = picked.map(({ path }) => otherLanguageError(path)).find(Boolean);
+  if (error !== undefined) throw new Error(error);
 }
 
 function without(picked: readonly PickedFile[], used: readonly PickedFile[] = []): PickedFile[] {
@@ -103,12 +120,13 @@ async function inputIn(
 interface CodeFound {
   readonly runtime: Runtime | null;
   readonly text: string | null;
+  readonly linked?: Pick<Draft, 'entryPath' | 'modules'>;
   readonly name: string | undefined;
   readonly used: readonly PickedFile[];
   readonly message: string;
 }
 
-async function codeIn(picked: readonly PickedFile[]): Promise<CodeFound> {
+async function codeIn(draft: Draft, picked: readonly PickedFile[]): Promise<CodeFound> {
   const notebook = picked.find(isNotebook);
   if (notebook !== undefined) {
     const { code: text, omitted } = codeOfNotebook(await textOf(notebook));
@@ -133,10 +151,12 @@ async function codeIn(picked: readonly PickedFile[]): Promise<CodeFound> {
       message: `Loaded the code from ${main.each.path}.`,
     };
   }
-  const jsModules = picked.filter(isModule);
+  const jsModules = picked.filter(
+    (each) => isModule(each) || (isJson(each) && isImportedBy(draft, each)),
+  );
   // A folder of data may have very many JSON files, which only code can import.
   const modules = (jsModules.length > 0 ? picked : []).filter(
-    (each) => isModule(each) || /\.json$/i.test(each.path),
+    (each) => isModule(each) || isJson(each),
   );
   const texts = await Promise.all(
     modules.map(async (each) => ({ path: each.path, text: await textOf(each) })),
@@ -147,26 +167,27 @@ async function codeIn(picked: readonly PickedFile[]): Promise<CodeFound> {
     (picked.some(isProgram) && !texts.some(({ text }) => hasDefaultExport(text)))
   )
     return { runtime: null, text: null, name: undefined, used: jsModules, message: '' };
-  const { joinModules } = await import('./bundle-modules.ts');
-  const { code, main, joined } = joinModules(texts);
-  const message =
-    joined.length === 1
-      ? `Loaded the code from ${main}.`
-      : `Bundled ${joined.join(', ')} into one module.`;
+  const { files, problem } = await arrangeModules(draft, texts);
+  const [entry, ...others] = files;
+  const used = modules.filter(
+    (each) => jsModules.includes(each) || files.some(({ path }) => path === each.path),
+  );
   return {
     runtime: 'js',
-    text: code,
-    name: main,
-    used: modules.filter((each) => isModule(each) || joined.includes(each.path)),
-    message,
+    text: entry!.text,
+    linked: { entryPath: entry!.path, modules: others },
+    name: entry!.path,
+    used,
+    message: `Loaded the code from ${few(used.map(({ path }) => path))}. ${problem}`.trim(),
   };
 }
+
+const few = (paths: readonly string[]) =>
+  paths.length > 3 ? `${paths.length} files` : paths.join(', ');
 
 function describeSharedFiles(added: readonly DraftFile[]): string {
   const names = (role: DraftFile['role']) =>
     added.filter((file) => file.role === role).map(({ path }) => path);
-  const few = (paths: readonly string[]) =>
-    paths.length > 3 ? `${paths.length} files` : paths.join(', ');
   const data = names('data');
   return data.length === 0 ? '' : `Every item can read ${few(data)}.`;
 }

@@ -2,14 +2,13 @@ import { useState, type ReactNode } from 'react';
 import { takesSource } from '../../../client/api/runtimes.ts';
 import type { PickedFile } from '../../components/choose-files.tsx';
 import { useDeps } from '../../shell/deps.ts';
-import { CodeField } from '../editor/code-field.tsx';
 import { codeOf, activeFilesOf, type Draft } from '../draft/draft.ts';
 import { withFiles, type DraftFile } from '../draft/draft-files.ts';
 import { draftStore } from '../draft/draft-store.ts';
 import { droppedFiles } from '../files/dropped-files.ts';
 import { useMissingPackages } from '../submit/resolve-files.ts';
 import { ProgramField } from './program-field.tsx';
-import { editors } from '../draft/runtime-forms.ts';
+import { SourceField } from './source-field.tsx';
 import { SharedFilesField } from '../files/shared-files-field.tsx';
 import { RuntimeField } from './runtime-field.tsx';
 
@@ -88,15 +87,7 @@ export function CodeCard({
           onFiles={(chosen) => onFiles(Promise.resolve(chosen))}
         />
       ) : (
-        <CodeField
-          label="Code"
-          rows={16}
-          value={codeOf(draft)}
-          error={wrong('Code')}
-          language={editors[runtime].code.language}
-          hint={editors[runtime].code.hint}
-          onChange={write}
-        />
+        <SourceField draft={draft} runtime={runtime} error={wrong('Code')} onChange={onChange} />
       )}
       <SharedFilesField
         runtime={runtime}

@@ -1,17 +1,34 @@
-// Compiled code carries the TypeScript that it was made from in a last line, as an inline source
-// map. Anybody can attach any text, so only `writtenSourceOf` may present it as the code's source.
+// Compiled code carries the files that it was made from in a last line, as an inline source map.
+// Anybody can attach any text, so only lazy-compiler.ts may present it as the code's source.
 import { base64Of } from '../../values/base64.ts';
 
 const prefix = '\n//# sourceMappingURL=data:application/json;charset=utf-8;base64,';
 
-export function attachSource(javascript: string, source: string): string {
+export interface ModuleFile {
+  /** Includes any folders: 'lib/stats.js'. */
+  readonly path: string;
+  readonly text: string;
+}
+
+/** Each line maps to itself. */
+export const attachSource = (javascript: string, text: string): string =>
+  attachModules(
+    javascript,
+    [{ path: 'code.ts', text }],
+    `AAAA${';AACA'.repeat(text.split('\n').length - 1)}`,
+  );
+
+export function attachModules(
+  javascript: string,
+  files: readonly ModuleFile[],
+  mappings = '',
+): string {
   const map = {
     version: 3,
-    sources: ['code.ts'],
-    sourcesContent: [source],
+    sources: files.map(({ path }) => path),
+    sourcesContent: files.map(({ text }) => text),
     names: [],
-    // Each line maps to itself.
-    mappings: `AAAA${';AACA'.repeat(source.split('\n').length - 1)}`,
+    mappings,
   };
   return javascript + prefix + base64Of(new TextEncoder().encode(JSON.stringify(map)));
 }
@@ -25,14 +42,16 @@ export function withoutSourceMap(code: string): string {
   return at < 0 || /[^\w+/=]/.test(code.slice(at + prefix.length)) ? code : code.slice(0, at);
 }
 
-/** Returns the text that the code claims as its source, if there is any. */
-export function attachedSourceOf(code: string): string | undefined {
+/** Returns the files that the code claims as its source. */
+export function attachedModulesOf(code: string): ModuleFile[] {
   const base64 = code.slice(withoutSourceMap(code).length + prefix.length);
   try {
     const json = new TextDecoder().decode(Uint8Array.from(atob(base64), (c) => c.charCodeAt(0)));
-    const source: unknown = JSON.parse(json).sourcesContent[0];
-    return typeof source === 'string' ? source : undefined;
+    const { sources, sourcesContent } = JSON.parse(json) as Record<string, unknown[]>;
+    return sourcesContent!.flatMap((text, at) =>
+      typeof text === 'string' ? [{ path: String(sources?.[at]), text }] : [],
+    );
   } catch {
-    return undefined;
+    return [];
   }
 }

@@ -1,15 +1,19 @@
 // Converts between a module as it was written and the code that runs. The compiler is loaded on
 // first use.
 import { codeBytesMax } from '../../../kernel/limits.ts';
-import { attachedSourceOf, attachSource, withoutSourceMap } from './attached-source.ts';
+import {
+  attachedModulesOf,
+  attachSource,
+  withoutSourceMap,
+  type ModuleFile,
+} from './attached-source.ts';
 import { withoutTaskMark } from './task-passing.ts';
 
-const loadCompiler = () =>
-  import('./compile-module.ts').catch(() => {
-    throw new Error(
-      'The compiler could not be loaded. Check your connection, and reload the page.',
-    );
-  });
+function failToLoad(): never {
+  throw new Error('The compiler could not be loaded. Check your connection, and reload the page.');
+}
+const loadCompiler = () => import('./compile-module.ts').catch(failToLoad);
+export const loadLinker = () => import('./link-modules.ts').catch(failToLoad);
 
 /**
  * Returns the code to submit: JavaScript unchanged, and TypeScript compiled, with its source
@@ -29,11 +33,31 @@ export async function compileModule(source: string): Promise<string> {
  */
 export async function writtenSourceOf(stored: string): Promise<string> {
   const code = withoutTaskMark(stored);
-  const source = attachedSourceOf(code);
+  const source = attachedModulesOf(code)[0]?.text;
   if (source === undefined) return code;
   try {
     return withoutSourceMap(await compileModule(source)) === withoutSourceMap(code) ? source : code;
   } catch {
     return code;
   }
+}
+
+/**
+ * Returns the code to submit for the first of `files`, which may import the others.
+ * @throws Error with a user-facing message
+ */
+export const compileModules = async (files: readonly ModuleFile[]): Promise<string> =>
+  (await loadLinker()).linkModules(files) ?? compileModule(files[0]!.text);
+
+/**
+ * Returns the files that the code was linked from, its entry point first. Any other code is one file
+ * without a path, as `writtenSourceOf` returns it.
+ */
+export async function writtenModulesOf(stored: string): Promise<[ModuleFile, ...ModuleFile[]]> {
+  const code = withoutTaskMark(stored);
+  const [entry, ...others] = attachedModulesOf(code);
+  if (entry === undefined || others.length === 0)
+    return [{ path: '', text: await writtenSourceOf(stored) }];
+  const linked = await compileModules([entry, ...others]).catch(() => undefined);
+  return linked === code ? [entry, ...others] : [{ path: '', text: code }];
 }

@@ -1,18 +1,20 @@
 import { describe, expect, it } from 'vitest';
-import { joinModules, type ModuleFile } from './bundle-modules.ts';
+import { attachModules, withoutSourceMap, type ModuleFile } from './attached-source.ts';
+import { compileModules, writtenModulesOf } from './lazy-compiler.ts';
+import { withModulePlaces } from './module-places.ts';
 
 const files = (texts: Readonly<Record<string, string>>): ModuleFile[] =>
   Object.entries(texts).map(([path, text]) => ({ path, text }));
 /** Runs the bundle's default export. */
 const runs = async (texts: Readonly<Record<string, string>>, item: unknown) => {
-  const { code } = joinModules(files(texts));
+  const code = await compileModules(files(texts));
   const made = (await import(`data:text/javascript,${encodeURIComponent(code)}`)) as {
     default: (item: unknown) => unknown;
   };
   return made.default(item);
 };
 
-describe('bundling modules', () => {
+describe('linking modules', () => {
   it.each([
     ['./größe.js', 'größe.js'],
     ['./größe.js', 'größe.js'.normalize('NFD')],
@@ -63,15 +65,27 @@ export default (row: Row): number => twice(row.n as number) + one;`,
     expect(await runs(texts, { n: 4 })).toBe(9);
   });
 
-  it('leaves a single module unchanged', () => {
+  it('leaves a module that imports nothing unchanged', async () => {
     const text = 'export default (n) => n; // as it is\n';
-    expect(joinModules(files({ 'a.mjs': text }))).toEqual({
-      code: text,
-      main: 'a.mjs',
-      joined: ['a.mjs'],
-    });
-    const typed = "import { Task } from 'lull';\nexport default (n: number, task: Task) => n;\n";
-    expect(joinModules(files({ 'a.ts': typed })).code).toBe(typed);
+    expect(await compileModules(files({ 'a.mjs': text, 'b.js': "import 'fs';" }))).toBe(text);
+  });
+
+  const pair = files({
+    'a.ts': "import { fail } from './b.js';\nexport default (n: number) => fail(n);",
+    'b.js': '\n\nexport const fail = () => null.x;',
+  });
+
+  it('gives back the files that were used, unless they are not what runs', async () => {
+    const code = await compileModules([...pair, { path: 'secret.js', text: '' }]);
+    expect(await writtenModulesOf(code)).toEqual(pair);
+    const forged = attachModules(withoutSourceMap(code).replace('null.x', '1'), pair);
+    expect(await writtenModulesOf(forged)).toEqual([{ path: '', text: forged }]);
+  });
+
+  it('names the file and line of a place in the linked code', async () => {
+    const code = await compileModules(pair);
+    const line = code.split('\n').findIndex((each) => each.includes('null.x')) + 1;
+    expect(withModulePlaces(`at fail (code:${line}:9)`, code)).toBe('at fail (b.js:3)');
   });
 
   it.each([
@@ -83,14 +97,10 @@ export default (row: Row): number => twice(row.n as number) + one;`,
       { 'a.js': "import './b.js'; export default 1;" },
       'a.js imports ./b.js, which is not among the files',
     ],
-    [{ 'a.js': 'export const a = 1;' }, 'None of these modules has a default export'],
-    [
-      { 'a.js': 'export default 1', 'b.js': 'export default 2' },
-      'a.js and b.js both have a default function',
-    ],
+    [{ 'a.js': "import './b.js';", 'b.js': 'await 1;' }, 'b.js uses await outside a function'],
     [{ 'a.ts': 'export default (n: number => n;' }, 'a.ts cannot be read as TypeScript'],
     [{ 'a.ts': 'namespace N { f(); }' }, 'Line 1, column 1: A namespace may hold only types'],
   ])('reports the problem with %j', (texts, message) =>
-    expect(() => joinModules(files(texts as Record<string, string>))).toThrow(message),
+    expect(compileModules(files(texts as Record<string, string>))).rejects.toThrow(message),
   );
 });
