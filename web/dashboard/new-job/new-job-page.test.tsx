@@ -248,6 +248,70 @@ test('checkpoints are suggested after a trial with a long item, until the code h
   await trial.stopsShowing('task.checkpoint');
 });
 
+test('a stopped trial frees its sandbox at once', async () => {
+  const { page } = await openForm('Stopped', 15_000);
+  await page.fill('Input', 'one');
+  const trial = page.part('region', 'Trial run');
+  // A tab has room for only two trials.
+  for (const _ of [1, 2, 3]) {
+    await page.click('Try on three items here');
+    await trial.shows('Running three items');
+    await trial.click('Stop');
+    await trial.stopsShowing('Running three items');
+  }
+  await page.click('Try on three items here');
+  await trial.shows('#0');
+});
+
+test('a trial runs the reduce step over its results', async () => {
+  const net = await TestNetwork.open('reduced', { groups: 0 });
+  const tab = await net.join('tab', true, { sandbox: evaluatingSandbox(net.clock) });
+  const page = openPage(net, tab, '/jobs/new');
+  draftStore.change(emptyDraft);
+  await page.fill('Input', 'a\nb\nc\nd\ne');
+  await page.write('Reduce step', 'export default (all: string[]) => all.join("+");');
+  await page.click('Try on three items here');
+  await page.part('region', 'Trial run').shows(/over only 3 results.*a\+c\+e/);
+  await page.write('Reduce step', 'export default (all) => all.sum();');
+  await page.click('Try again');
+  await page.shows('The reduce step failed. TypeError');
+});
+
+test('opened modules stay files that can be edited, are linked to run, and are cloned', async () => {
+  const net = await TestNetwork.open('modules', { groups: 0 });
+  const tab = await net.join('tab', true, { sandbox: evaluatingSandbox(net.clock) });
+  const page = openPage(net, tab, '/jobs/new');
+  draftStore.change(emptyDraft);
+  const main = "import { mark } from './mark';\nexport default (word: string) => word + mark;\n";
+  const edited = "export const mark: string = '?';";
+  await page.fill('Input', 'a');
+  await page.chooseFiles(
+    'Code, a program or a saved job',
+    new File(["export const mark = '!';"], 'mark.ts'),
+    new File([main], 'main.ts'),
+  );
+  await page.click('mark.ts', 'tab');
+  await page.shows('main.ts can import');
+  await page.write('Code', 'export const mark = ;');
+  await page.click('main.ts', 'tab');
+  await page.click('Submit job');
+  await page.shows('mark.ts cannot be read as TypeScript. Line 1, column 21');
+  await page.write('Code', edited);
+  await page.click('Try on three items here');
+  await page.part('region', 'Trial run').shows('a?');
+
+  const { id } = await submit(page);
+  expect(await net.settle(tab.lull.job(id)!.values())).toEqual(['a?']);
+  await page.expand('Code and arguments');
+  await page.shows(edited);
+  await openPage(net, tab, `/jobs/new?from=${id}`).shows('Cloned from main');
+  expect(draftStore.current().draft).toMatchObject({
+    code: { js: main },
+    entryPath: 'main.ts',
+    modules: [{ path: 'mark.ts', text: edited }],
+  });
+});
+
 test('a workbook asks for its sheet, and shows typed cells and notes', async () => {
   const { page } = await openForm('Workbook');
   const workbook = readFileSync(`${import.meta.dirname}/../../data/text/testing/samples.xlsx`);

@@ -22,7 +22,8 @@ import { PurposeField } from './form/purpose-field.tsx';
 import { SamplePicker } from './form/sample-picker.tsx';
 import { SubmissionStatus } from './submit/submission-status.tsx';
 import { isUnderWay, submissions, useSubmission } from './submit/submission-store.ts';
-import { TrialBar, type Trial } from './trial/trial-bar.tsx';
+import { TrialBar } from './trial/trial-bar.tsx';
+import type { Trial } from './trial/use-trial.ts';
 import { useDraftEditing, type FormMessage } from './form/use-draft-editing.ts';
 import { ArgumentsAndReduceFields } from './form/arguments-and-reduce-fields.tsx';
 

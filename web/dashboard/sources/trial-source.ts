@@ -14,8 +14,12 @@ import { executorClient } from '../../kernel/clients/executor.ts';
 import type { OwnProgram } from '../../kernel/protocol/contracts/executor.ts';
 import { ledgerClient } from '../../kernel/clients/ledger.ts';
 import { localSettings } from '../../data/values/local-settings.ts';
-import { semanticsOf } from '../../kernel/protocol/sandbox/clock-and-seed-semantics.ts';
+import {
+  reduceSemanticsOf,
+  semanticsOf,
+} from '../../kernel/protocol/sandbox/clock-and-seed-semantics.ts';
 import type { Bus } from '../../kernel/service.ts';
+import type { FunctionRole } from '../../client/api/check-module.ts';
 import type { JobSpec } from '../../client/api/types.ts';
 import { unwrap } from '../../kernel/lib/outcome.ts';
 import type { SharedFile } from '../../kernel/protocol/jobs/job-manifest.ts';
@@ -26,6 +30,8 @@ export interface TrialItemResult {
   readonly index: number;
   readonly tookMs: number;
   readonly value: unknown;
+  /** The value as a reduce step gets it; null if the item failed. */
+  readonly encoded: Uint8Array | null;
   readonly error: {
     readonly name: string;
     readonly message: string;
@@ -52,6 +58,7 @@ export interface TrialProgram extends Pick<JobSpec, 'seed' | 'redundancy' | 'tim
   readonly files: readonly TrialFile[];
 }
 
+/** Aborting a `signal` stops the code, and the call rejects. */
 export interface TrialSource {
   /** Rejects with a user-facing message if the trial could not run. */
   run(
@@ -59,26 +66,38 @@ export interface TrialSource {
     args: unknown,
     indices: readonly number[],
     values: readonly unknown[],
+    signal: AbortSignal,
   ): Promise<TrialResult>;
+  /** Runs the program's code as a reduce step. Rejects with a user-facing message if it fails. */
+  reduce(
+    program: TrialProgram,
+    args: unknown,
+    items: readonly TrialItemResult[],
+    signal: AbortSignal,
+  ): Promise<unknown>;
   /**
    * The items that a generator's body yields. Rejects with a user-facing message if there are none.
    */
-  generate(body: string, args: unknown): Promise<readonly unknown[]>;
+  generate(body: string, args: unknown, signal?: AbortSignal): Promise<readonly unknown[]>;
   /** The identities whose results an adaptive job would accept unconfirmed from the start. */
   trusted(): Promise<readonly string[]>;
 }
 
 /** The time limit per item in a trial. The job's own limit may be longer. */
 export const trialItemMsMax = 20_000;
-const generateMsMax = 60_000;
+/** The time limit of a generator, and of the reduce step of a trial. */
+const evaluationMsMax = 60_000;
 type LocalSharedFile = NonNullable<OwnProgram['shared']>[number];
+
+const randomId = () => hexOf(crypto.getRandomValues(new Uint8Array(32)));
 
 /** The semantics that the job will have. It has no id yet, so a random one stands in. */
 const trialSemantics = (
+  derive: typeof semanticsOf,
   { seed, redundancy = 1, timeZone, locale }: TrialProgram,
   indices: readonly number[],
 ) =>
-  semanticsOf(hexOf(crypto.getRandomValues(new Uint8Array(32))), {
+  derive(randomId(), {
     v: manifestVersion,
     input: { items: Math.max(0, ...indices) + 1 },
     createdAt: Date.now(),
@@ -113,66 +132,111 @@ function withPack(files: readonly TrialFile[]): readonly TrialFile[] {
 }
 
 /** Checks and completes a module as a submission does. @throws Error if it must not run */
-async function asSubmitted(code: string): Promise<string> {
+async function asSubmitted(code: string, role: FunctionRole): Promise<string> {
   const { checkModule } = await import('../../client/api/check-module.ts');
-  const { refusals, taskPositions } = checkModule(code, 'item');
+  const { refusals, taskPositions } = checkModule(code, role);
   if (refusals.length > 0) throw new Error(refusals.join('\n'));
   return withTaskAt(code, taskPositions, false);
 }
 
+/** A trial stores nothing, so local files are sent with the request: they are added to `buffers`. */
+async function ownProgramOf(
+  { runtime, code, files }: TrialProgram,
+  role: FunctionRole,
+  buffers: Uint8Array[],
+): Promise<OwnProgram> {
+  const shared: LocalSharedFile[] = [];
+  for (const { from, role: use, path, bytes } of withPack(files)) {
+    if (from === null) continue;
+    const source =
+      from instanceof File ? buffers.push(await readFileBytes(from)) - 1 : objectId(from);
+    shared.push({ role: use, path, bytes, from: source });
+  }
+  return {
+    code: runtime === 'js' ? await asSubmitted(code, role) : code,
+    runtime,
+    ...(shared.length > 0 && { shared }),
+  };
+}
+
+/** Makes a request under an id, by which `signal` stops it. */
+async function stoppable<T>(
+  bus: Bus,
+  signal: AbortSignal | undefined,
+  ask: (id: string) => Promise<T>,
+): Promise<T> {
+  signal?.throwIfAborted();
+  const id = randomId();
+  const stop = () => void executorClient.stopLocalRun(bus, { id });
+  signal?.addEventListener('abort', stop);
+  const reply = await ask(id);
+  signal?.removeEventListener('abort', stop);
+  signal?.throwIfAborted();
+  return reply;
+}
+
+/** Calls the program once, with the values that are packed in the first buffer, if there is one. */
+async function evaluate(
+  bus: Bus,
+  what: string,
+  program: OwnProgram,
+  {
+    args,
+    buffers = [],
+    signal,
+  }: { args: unknown; buffers?: Uint8Array[]; signal: AbortSignal | undefined },
+): Promise<unknown> {
+  const values = buffers.length > 0 ? [0] : [];
+  const request = { ...program, args: encodeValue(args), values, itemMs: evaluationMsMax };
+  const reply = unwrap(
+    await stoppable(bus, signal, (id) =>
+      executorClient.evaluate(bus, { ...request, id }, { buffers, timeoutMs: runTimeoutMs }),
+    ),
+  );
+  const { ok, message, data } = reply.body;
+  if (!ok || data === null) throw new Error(`${what} failed. ${message}`);
+  return decodeValue(reply.buffers[data]!);
+}
+
 export const trialSource = (bus: () => Bus): TrialSource => ({
-  async run(program, args, indices, values) {
-    const { runtime, files } = program;
-    const code = runtime === 'js' ? await asSubmitted(program.code) : program.code;
-    const packed = pack(await Promise.all(values.map(encodeItem)));
-    const buffers = [packed];
-    // A trial stores nothing: local files are sent with the request.
-    const shared: LocalSharedFile[] = [];
-    for (const { role, path, bytes, from } of withPack(files)) {
-      if (from instanceof File)
-        shared.push({ role, path, bytes, from: buffers.push(await readFileBytes(from)) - 1 });
-      else if (from !== null) shared.push({ role, path, bytes, from: objectId(from) });
-    }
-    const reply = await executorClient.runTrial(
-      bus(),
-      {
-        code,
-        semantics: trialSemantics(program, indices),
-        runtime,
-        ...(shared.length > 0 && { shared }),
-        args: encodeValue(args),
-        values: 0,
-        indices: [...indices],
-        itemMs: trialItemMsMax,
-      },
-      { buffers, timeoutMs: runTimeoutMs },
+  async run(program, args, indices, values, signal) {
+    const buffers = [pack(await Promise.all(values.map(encodeItem)))];
+    const request = {
+      ...(await ownProgramOf(program, 'item', buffers)),
+      semantics: trialSemantics(semanticsOf, program, indices),
+      args: encodeValue(args),
+      values: 0,
+      indices: [...indices],
+      itemMs: trialItemMsMax,
+    };
+    const reply = await stoppable(bus(), signal, (id) =>
+      executorClient.runTrial(bus(), { ...request, id }, { buffers, timeoutMs: runTimeoutMs }),
     );
     const { body, buffers: results } = unwrap(reply);
     return {
       ...body,
-      items: body.items.map(({ index, tookMs, error, data }) => ({
-        index,
-        tookMs,
-        error,
-        value: data === null ? undefined : decodeValue(results[data]!),
-      })),
+      items: body.items.map(({ index, tookMs, error, data }) => {
+        const encoded = data === null ? null : results[data]!;
+        return { index, tookMs, error, encoded, value: encoded ? decodeValue(encoded) : undefined };
+      }),
     };
+  },
+  async reduce(program, args, items, signal) {
+    const buffers = [pack(items.flatMap(({ encoded }) => (encoded ? [encoded] : [])))];
+    const indices = items.map(({ index }) => index);
+    const own = {
+      ...(await ownProgramOf(program, 'reduce', buffers)),
+      semantics: trialSemantics(reduceSemanticsOf, program, indices),
+    };
+    return evaluate(bus(), 'The reduce step', own, { args, buffers, signal });
   },
   async trusted() {
     const reply = await ledgerClient.listReliableDonors(bus());
     return [bus().self.identity, ...(reply.ok ? reply.value.body.known : [])];
   },
-  async generate(body, args) {
+  async generate(body, args, signal) {
     const code = await compileGenerator(body);
-    const reply = await executorClient.evaluate(
-      bus(),
-      { code, args: encodeValue(args), values: [], itemMs: generateMsMax },
-      { timeoutMs: generateMsMax + 10_000 },
-    );
-    const { body: evaluated, buffers } = unwrap(reply);
-    const { ok, message, data } = evaluated;
-    if (!ok || data === null) throw new Error(`The input generator failed. ${message}`);
-    const items = decodeValue(buffers[data]!);
+    const items = await evaluate(bus(), 'The input generator', { code }, { args, signal });
     if (!Array.isArray(items) || items.length === 0)
       throw new Error('The input generator yielded no items: there is nothing to run.');
     return items;

@@ -19,5 +19,6 @@ export const executorClient = createClient(executorContract, {
   getEngineTicket: ['engines', 'lookup'],
   fetchEngineSegment: ['engines', 'get'],
   evaluate: ['evaluations', 'submit'],
+  stopLocalRun: ['evaluations', 'delete'],
   runTrial: ['trials', 'submit'],
 });

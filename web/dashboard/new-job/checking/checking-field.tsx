@@ -14,7 +14,7 @@ import {
 import { describeChecking, percentOf, recommendsAudit } from './checking-summary.ts';
 import { codeOf, type Draft } from '../draft/draft.ts';
 import { itemCount } from '../draft/input-draft.ts';
-import type { Trial } from '../trial/trial-bar.tsx';
+import type { Trial } from '../trial/use-trial.ts';
 
 interface Props {
   readonly draft: Draft;

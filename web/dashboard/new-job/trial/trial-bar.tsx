@@ -1,47 +1,15 @@
-import { defaultRedundancy } from '../../../client/api/job-spec.ts';
-import { useState, type ReactNode } from 'react';
+import type { ReactNode } from 'react';
 import { itemMsDefault } from '../../../kernel/limits.ts';
-import { shownValue } from '../../../data/text/json/python-json.ts';
-import { EmptyState } from '../../components/widgets.tsx';
-import { userMessageOf, useDeps } from '../../shell/deps.ts';
 import { Notice } from '../../shell/shell.tsx';
-import { ResultFileList } from '../../downloads/result-file-list.tsx';
-import {
-  formatEstimate,
-  count,
-  duration,
-  plural,
-  formatMultiline,
-  formatInline,
-} from '../../../data/text/format.ts';
-import { errorText, resultFilesOf, programOutput } from '../../../data/text/program-output.ts';
+import { formatEstimate, duration, plural } from '../../../data/text/format.ts';
 import type { CompiledDraft } from '../draft/compile-draft.ts';
-import { codeOf, type Draft } from '../draft/draft.ts';
+import type { Draft } from '../draft/draft.ts';
 import { useRoster } from '../../shell/use-roster.ts';
 import { estimateDuration } from './duration-estimate.ts';
-import { resolveDraftFiles } from '../submit/resolve-files.ts';
 import { LongItemAdvice } from './long-item-advice.tsx';
-import { pickEarlierItems, pickResults, pickTrialItems } from './trial-items.ts';
+import { ReductionOutcome, TrialOutcome } from './trial-outcome.tsx';
+import { useTrial, type Trial } from './use-trial.ts';
 import { trialItemMsMax, type TrialResult } from '../../sources/trial-source.ts';
-
-/** The latest trial, with its draft and that draft's item count. */
-export interface Trial {
-  readonly draft: Draft;
-  readonly tried: TrialResult;
-  readonly items: number | null;
-}
-
-type State =
-  | { readonly kind: 'none' }
-  | { readonly kind: 'under'; readonly stamp: unknown }
-  | {
-      readonly kind: 'tried';
-      readonly stamp: unknown;
-      readonly tried: TrialResult;
-      readonly values: ReadonlyMap<number, unknown>;
-      readonly of: number | null;
-    }
-  | { readonly kind: 'wrong'; readonly stamp: unknown; readonly message: string };
 
 /**
  * The sticky bar of the form: a button for a local trial of three items, and `children`, which
@@ -58,79 +26,26 @@ export function TrialBar({
   onTried: (trial: Trial) => void;
   children: ReactNode;
 }) {
-  const deps = useDeps();
-  const { lull, trials, objects } = deps;
-  const [state, setState] = useState<State>({ kind: 'none' });
+  const { state, isRunning, start, close } = useTrial(onTried);
   const run = async () => {
     const checked = await check();
-    if (!checked.ok) return;
-    setState({ kind: 'under', stamp: draft });
-    try {
-      const { inputs } = checked;
-      const chosen =
-        'job' in inputs
-          ? await pickEarlierItems(await lull.find(inputs.job), inputs.failed)
-          : 'results' in inputs
-            ? await pickResults(await lull.find(inputs.results))
-            : await pickTrialItems(
-                inputs,
-                (object) => objects.head(object),
-                (body) => trials.generate(body, checked.args),
-              );
-      if (chosen.values.length === 0) throw new Error('There is no item to try yet.');
-      const tried = await trials.run(
-        {
-          // A checked job has other clocks and random numbers.
-          ...(deps.snapshots.getState().hasStrangers && { redundancy: defaultRedundancy(draft) }),
-          ...checked.options,
-          runtime: draft.runtime,
-          code: codeOf(checked.draft),
-          files: await resolveDraftFiles(draft, deps),
-        },
-        checked.args,
-        chosen.indices,
-        chosen.values,
-      );
-      onTried({ draft, tried, items: chosen.of });
-      setState({
-        kind: 'tried',
-        stamp: draft,
-        tried,
-        values: new Map(chosen.indices.map((index, i) => [index, shownValue(chosen.values[i])])),
-        of: chosen.of,
-      });
-    } catch (error) {
-      setState({ kind: 'wrong', stamp: draft, message: userMessageOf(error) });
-    }
+    if (checked.ok) await start(draft, checked);
   };
-  const isRunning = state.kind === 'under';
-  const stale = state.kind !== 'none' && state.stamp !== draft;
   return (
     <div className="card try-bar">
       <section aria-label="Trial run">
         <div className="try-outcome" aria-live="polite" aria-busy={isRunning}>
-          {state.kind === 'none' ? null : state.kind === 'under' ? (
+          {state.kind === 'running' ? (
             <p className="mute sm">Running three items in this tab …</p>
-          ) : state.kind === 'wrong' ? (
+          ) : state.kind === 'failed' ? (
             <Notice tone="coral">{state.message}</Notice>
-          ) : (
-            <div className={stale ? 'stack stale' : 'stack'}>
-              {stale ? (
-                <p className="mute sm">The job has changed since this trial: try again.</p>
-              ) : null}
-              <Forecast tried={state.tried} of={state.of} />
-              <LongItemAdvice draft={draft} tried={state.tried} />
-              <TrialOutcome tried={state.tried} values={state.values} />
-            </div>
-          )}
+          ) : state.kind === 'tried' ? (
+            <TrialReport draft={draft} trial={state.trial} />
+          ) : null}
         </div>
-        {state.kind === 'none' || isRunning ? null : (
-          <button
-            type="button"
-            className="link sm try-close"
-            onClick={() => setState({ kind: 'none' })}
-          >
-            Close
+        {state.kind === 'none' ? null : (
+          <button type="button" className="link sm try-close" onClick={close}>
+            {isRunning ? 'Stop' : 'Close'}
           </button>
         )}
       </section>
@@ -150,67 +65,17 @@ export function TrialBar({
   );
 }
 
-function TrialOutcome({
-  tried,
-  values,
-}: {
-  tried: TrialResult;
-  values: ReadonlyMap<number, unknown>;
-}) {
-  if (!tried.loaded)
-    return <Notice tone="coral">The code cannot be loaded. {tried.message}</Notice>;
-  if (tried.items.length === 0) return <EmptyState title={tried.message || 'No item was run.'} />;
+function TrialReport({ draft, trial }: { draft: Draft; trial: Trial }) {
+  const { tried, items, values, reduction } = trial;
+  const isStale = trial.draft !== draft;
   return (
-    <>
-      <ul className="tried">
-        {tried.items.map(({ index, tookMs, value, error }) => {
-          const logs = tried.logs.filter((line) => line.index === index);
-          return (
-            <li key={index}>
-              <div className="between">
-                <span className="mute sm">
-                  #{count(index)} <code>{formatInline(values.get(index), 48)}</code>
-                </span>
-                <span className="mute sm">{duration(Math.max(0.1, tookMs))}</span>
-              </div>
-              {error === null ? (
-                <Value value={value} />
-              ) : (
-                <details open={error.stack.startsWith('Traceback') || error.message.includes('\n')}>
-                  <summary className="wrong">
-                    {error.name}: {error.message.split('\n', 1)[0]}
-                  </summary>
-                  {error.stack === '' && !error.message.includes('\n') ? null : (
-                    <pre tabIndex={0}>{errorText(error).slice(0, 4_000)}</pre>
-                  )}
-                </details>
-              )}
-              {logs.length === 0 ? null : (
-                <pre className="tried-logs">{logs.map(({ text }) => text).join('\n')}</pre>
-              )}
-            </li>
-          );
-        })}
-      </ul>
-      {tried.message === '' ? null : <p className="sm wrong">{tried.message}</p>}
-    </>
-  );
-}
-
-/** A program's output is shown verbatim. */
-function Value({ value }: { value: unknown }) {
-  const output = programOutput(value);
-  return (
-    <>
-      {output === null ? (
-        <code className="tried-value">{formatInline(value, 240)}</code>
-      ) : output.stdout.length === 0 ? null : (
-        <pre tabIndex={0} className="tried-printed">
-          {formatMultiline(output.stdout, 2_000)}
-        </pre>
-      )}
-      <ResultFileList files={resultFilesOf(value)} />
-    </>
+    <div className={isStale ? 'stack stale' : 'stack'}>
+      {isStale ? <p className="mute sm">The job has changed since this trial: try again.</p> : null}
+      <Forecast tried={tried} of={items} />
+      <LongItemAdvice draft={draft} tried={tried} />
+      <TrialOutcome tried={tried} values={values} />
+      {reduction && <ReductionOutcome reduction={reduction} of={tried.items.length} />}
+    </div>
   );
 }
 

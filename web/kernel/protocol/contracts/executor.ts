@@ -219,6 +219,9 @@ const ownProgram = {
 };
 export type OwnProgram = v.InferOutput<v.StrictObjectSchema<typeof ownProgram, undefined>>;
 
+/** The caller's name for a trial or an evaluation, by which it can stop it. */
+const localRunId = text(64);
+
 const engineFields = { runtime: v.picklist(runtimes), id: text(256) };
 
 export const executorContract = contract({
@@ -361,6 +364,7 @@ export const executorContract = contract({
         'local',
         v.strictObject({
           ...ownProgram,
+          id: v.optional(localRunId),
           args: v.optional(bytes(64 * 1024)),
           values: listOf(bufferIndex, 64),
           itemMs: positive,
@@ -373,6 +377,8 @@ export const executorContract = contract({
           data: v.nullable(bufferIndex),
         }),
       ),
+      /** Stops the evaluations and trials with this id. Their requests end as failures. */
+      delete: operation('local', v.strictObject({ id: localRunId }), empty),
     },
     /**
      * Runs a few items before there is a job, exactly as a job would: by their index, with `args`,
@@ -384,6 +390,7 @@ export const executorContract = contract({
         'local',
         v.strictObject({
           ...ownProgram,
+          id: v.optional(localRunId),
           args: bytes(64 * 1024),
           values: bufferIndex,
           indices: v.pipe(listOf(natural, trialItemsMax), v.minLength(1)),

@@ -80,6 +80,7 @@ export async function evaluate(
       handle.kill();
       resolve(outcome);
     };
+    void handle.whenKilled.then(() => resolve(failed('The code was stopped.')));
     let start: (() => void) | undefined;
     let ready = false;
     const onEvent = (event: SandboxEvent) => {

@@ -23,82 +23,80 @@ export function createLocalRuns(
   platform: Platform,
   objectOf: (object: ObjectId) => SharedObject,
 ): LocalRuns {
-  const sandboxes = new Set<SandboxHandle>();
+  /** Each with the id that its caller gave it. */
+  const sandboxes = new Map<SandboxHandle, string | undefined>();
+  const withSandbox = async <T>(
+    id: string | undefined,
+    run: (handle: SandboxHandle) => Promise<T>,
+  ) => {
+    if (sandboxes.size >= localRunsMax)
+      throw new FaultError(
+        'overloaded',
+        'This tab is already running two local tasks. Wait for one to finish.',
+      );
+    const handle = new SandboxHandle();
+    sandboxes.set(handle, id);
+    try {
+      return await run(handle);
+    } finally {
+      sandboxes.delete(handle);
+    }
+  };
   return {
     handlers: {
       evaluations: {
-        submit: async ({ args, values, itemMs, ...program }, call) => {
-          if (sandboxes.size >= localRunsMax)
-            throw new FaultError(
-              'overloaded',
-              'This tab is already running two local tasks. Wait for one to finish.',
-            );
+        submit: async ({ id, args, values, itemMs, ...program }, call) => {
           const packs = values.map((index) => {
             const buffer = call.buffers[index];
             if (buffer === undefined)
               throw new FaultError('malformed', 'A buffer of values is missing.');
             return buffer;
           });
-          const handle = new SandboxHandle();
-          sandboxes.add(handle);
-          try {
-            const { data, ...outcome } = await evaluate(
-              platform,
-              {
-                own: { program, buffers: call.buffers, objectOf },
-                args: args ?? encodeValue(undefined),
-                list: listOfPacks(packs),
-                itemMs,
-              },
-              handle,
-            );
-            return data === null
-              ? { ...outcome, data }
-              : new WithBuffers({ ...outcome, data: 0 }, [data]);
-          } finally {
-            sandboxes.delete(handle);
-          }
+          const request = {
+            own: { program, buffers: call.buffers, objectOf },
+            args: args ?? encodeValue(undefined),
+            list: listOfPacks(packs),
+            itemMs,
+          };
+          const { data, ...outcome } = await withSandbox(id, (handle) =>
+            evaluate(platform, request, handle),
+          );
+          return data === null
+            ? { ...outcome, data }
+            : new WithBuffers({ ...outcome, data: 0 }, [data]);
+        },
+        delete: ({ id }) => {
+          for (const [handle, its] of sandboxes) if (its === id) handle.kill();
+          return {};
         },
       },
       trials: {
-        submit: async ({ args, values, indices, itemMs, ...program }, call) => {
-          if (sandboxes.size >= localRunsMax)
-            throw new FaultError(
-              'overloaded',
-              'This tab is already running two local tasks. Wait for one to finish.',
-            );
+        submit: async ({ id, args, values, indices, itemMs, ...program }, call) => {
           const packed = unpack(call.buffers[values] ?? noBytes);
           if (packed === undefined || packed.ends.length !== indices.length)
             throw new FaultError(
               'malformed',
               'The trial items must be one packed buffer with one value per index.',
             );
-          const handle = new SandboxHandle();
-          sandboxes.add(handle);
-          try {
-            const { items, logs, ...rest } = await runTrial(
-              platform,
-              { own: { program, buffers: call.buffers, objectOf }, args, indices, packed, itemMs },
-              handle,
-            );
-            const buffers = items.flatMap(({ data }) => (data === null ? [] : [data]));
-            let next = 0;
-            return new WithBuffers(
-              {
-                ...rest,
-                logs: [...logs],
-                items: items.map((item) => ({ ...item, data: item.data === null ? null : next++ })),
-              },
-              buffers,
-            );
-          } finally {
-            sandboxes.delete(handle);
-          }
+          const own = { program, buffers: call.buffers, objectOf };
+          const { items, logs, ...rest } = await withSandbox(id, (handle) =>
+            runTrial(platform, { own, args, indices, packed, itemMs }, handle),
+          );
+          const buffers = items.flatMap(({ data }) => (data === null ? [] : [data]));
+          let next = 0;
+          return new WithBuffers(
+            {
+              ...rest,
+              logs: [...logs],
+              items: items.map((item) => ({ ...item, data: item.data === null ? null : next++ })),
+            },
+            buffers,
+          );
         },
       },
     },
     killAll: () => {
-      for (const handle of sandboxes) handle.kill();
+      for (const handle of sandboxes.keys()) handle.kill();
     },
   };
 }

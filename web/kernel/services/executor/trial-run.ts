@@ -63,6 +63,7 @@ export function runTrial(
       handle.kill();
       resolve({ loaded, message: message.slice(0, 2_000), loadMs, items, logs });
     };
+    void handle.whenKilled.then(() => end(ready, 'The trial was stopped.'));
     const onEvent = (event: SandboxEvent) => {
       switch (event.type) {
         case 'ready':
