@@ -32,7 +32,7 @@ export function TrialBar({
     if (checked.ok) await start(draft, checked);
   };
   return (
-    <div className="card try-bar">
+    <div ref={publishHeight} className="card try-bar">
       <section aria-label="Trial run">
         <div className="try-outcome" aria-live="polite" aria-busy={isRunning}>
           {state.kind === 'running' ? (
@@ -63,6 +63,15 @@ export function TrialBar({
       </div>
     </div>
   );
+}
+
+/** The bar grows with a trial's results, and the style sheet keeps the cursor and errors above it. */
+function publishHeight(bar: HTMLDivElement) {
+  const observer = new ResizeObserver(() =>
+    document.documentElement.style.setProperty('--try-bar-height', `${bar.offsetHeight}px`),
+  );
+  observer.observe(bar);
+  return () => observer.disconnect();
 }
 
 function TrialReport({ draft, trial }: { draft: Draft; trial: Trial }) {
