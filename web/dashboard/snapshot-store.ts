@@ -20,6 +20,7 @@ import { schedulerContract } from '../kernel/protocol/contracts/scheduler.ts';
 import type { PublicationOf } from '../kernel/protocol/contract.ts';
 import type { SiteDescription } from '../kernel/protocol/operator/site-description.ts';
 import type { RosterTotals } from '../kernel/protocol/contracts/roster-listing.ts';
+import { storeNodeReason } from '../kernel/protocol/donors/offer.ts';
 import type { Cancel } from '../kernel/platform.ts';
 import type { Bus } from '../kernel/service.ts';
 import { membershipClient } from '../kernel/clients/membership.ts';
@@ -84,6 +85,13 @@ export interface DashboardSnapshot {
   readonly runsApp: boolean;
   /** null until the ledger has responded. */
   readonly jobs: readonly JobSummary[] | null;
+  /** For the jobs that a page has looked for, whether the last search found them. */
+  readonly isJobFound: Readonly<Record<string, boolean>>;
+  /**
+   * Jobs from before this time may have advanced while the page was closed. 0 once the tab has met
+   * a peer that would know.
+   */
+  readonly unconfirmedBefore: number;
   readonly contributed: PublicationOf<typeof schedulerContract, 'given'>;
   readonly handOver: Timestamped<PublicationOf<typeof schedulerContract, 'handOver'>> | null;
   readonly hasMuchUnsent: boolean;
@@ -153,6 +161,8 @@ export function createSnapshotStore(): SnapshotStore {
     usedMemoryMiB: 0,
     runsApp: false,
     jobs: null,
+    isJobFound: {},
+    unconfirmedBefore: Date.now(),
     contributed: {
       parts: 0,
       items: 0,
@@ -205,7 +215,9 @@ export function connectSnapshots(
   const cancels = [
     runs.stop,
     ...recordNetworkHistory(bus, store),
-    bus.watch(membershipContract, 'view', (group) => soon({ group, phase: phaseOf(group) })),
+    bus.watch(membershipContract, 'view', (group) =>
+      soon({ group, phase: phaseOf(group), ...(knowsProgress(group) && { unconfirmedBefore: 0 }) }),
+    ),
     bus.watch(dormancyContract, 'state', soon),
     bus.watch(groupsContract, 'view', (groups) => soon({ groups: timed(groups) })),
     // The user's own actions must show immediately.
@@ -247,6 +259,11 @@ export function connectSnapshots(
     },
   };
 }
+
+/** Donors and store nodes replicate every job, and a tab that computes makes progress itself. */
+const knowsProgress = ({ members: [self, ...others] }: GroupView): boolean =>
+  (self?.offer?.sandbox.claimed ?? 0) > 0 ||
+  others.some(({ offer }) => offer && (offer.state !== 'off' || offer.reason === storeNodeReason));
 
 /** Listens only to this tab's own kernel, so it causes no traffic. */
 function recordNetworkHistory(bus: Bus, store: SnapshotStore): Cancel[] {

@@ -1,9 +1,12 @@
-import { useState } from 'react';
 import { count } from '../../data/text/format.ts';
+import { useHistoryState } from '../shell/use-history-state.ts';
 
-/** The rows [first, end) of the current page, and its buttons, which a single page lacks. */
-export function usePager(rows: number, pageRows: number) {
-  const [requested, turn] = useState(0);
+/**
+ * The rows [first, end) of the current page, and its buttons, which a single page lacks. With a
+ * `name`, the browser's Back returns to the same page.
+ */
+export function usePager(rows: number, pageRows: number, name?: string) {
+  const [requested, turn] = useHistoryState(name, 0);
   // The list may have shrunk.
   const page = Math.min(requested, Math.max(0, Math.ceil(rows / pageRows) - 1));
   const [first, end] = [page * pageRows, Math.min(rows, (page + 1) * pageRows)];

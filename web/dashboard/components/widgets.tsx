@@ -1,10 +1,10 @@
 // Small shared components: badges, bars, peer names, empty states and skeletons.
 import { useId, type ReactNode } from 'react';
-import type { JobState } from '../../client/api/types.ts';
 import { numberFormatFor } from '../formatting/numbers.ts';
 import { nameOf } from '../../kernel/lib/identity/generated-names.ts';
 import { hasNamesake } from '../formatting/namesakes.ts';
 import { useSnapshot } from '../shell/deps.ts';
+import type { DisplayState } from './display-state.ts';
 
 export type Tone = 'tide' | 'dusk' | 'coral' | 'mute';
 
@@ -12,17 +12,7 @@ export const Pill = ({ tone, children }: { tone: Tone; children: ReactNode }) =>
   <span className={`pill ${tone}`}>{children}</span>
 );
 
-export const toneOfState: Record<JobState, Tone> = {
-  uploading: 'mute',
-  queued: 'mute',
-  running: 'tide',
-  paused: 'dusk',
-  done: 'tide',
-  failed: 'coral',
-  cancelled: 'mute',
-};
-
-/** A live region with exactly one of loading, queued, running, paused, done, failed or cancelled. */
+/** A live region whose text is one word. */
 export const JobStateBadge = ({ shown: { state, tone, beside } }: { shown: DisplayState }) => (
   <span className="job-state">
     <span role="status" className={`pill ${tone}`}>
@@ -33,13 +23,6 @@ export const JobStateBadge = ({ shown: { state, tone, beside } }: { shown: Displ
     )}
   </span>
 );
-
-export interface DisplayState {
-  readonly state: Exclude<JobState, 'uploading'> | 'loading';
-  readonly tone: Tone;
-  /** Detail shown beside the state, or ''. */
-  readonly beside: string;
-}
 
 export interface BarSegment {
   readonly tone: Tone | 'violet';

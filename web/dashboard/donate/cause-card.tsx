@@ -6,6 +6,7 @@ import type { JobSummary } from '../../kernel/protocol/contracts/ledger.ts';
 import { CauseClaim } from '../components/cause-claim.tsx';
 import { Purpose } from '../components/job-purpose.tsx';
 import { useDeps, useSnapshot } from '../shell/deps.ts';
+import { wholeCountsOf } from '../components/display-state.ts';
 import { Link } from '../shell/router.tsx';
 import { usePolled } from '../shell/use-polled.ts';
 import { joinedMembers } from '../snapshot-store.ts';
@@ -69,7 +70,7 @@ function JobProgress({
   job: RecentJob;
   cause: Cause;
 }) {
-  const counts = summary?.partial ? undefined : summary;
+  const counts = summary === undefined || summary.partial ? undefined : wholeCountsOf(summary);
   return (
     <div className="cause-job">
       <div className="between">

@@ -119,7 +119,7 @@ test('an open job accepts input on its page, and finishes when it is closed ther
   await page.click('Append');
   await page.shows('3 items appended.');
   await page.shows('5 of 5 items so far done');
-  await page.part('status').shows('running');
+  await page.part('status').shows('waiting');
   await page.click('Close job');
   await page.click('Close for good');
   await page.part('status').shows('done');

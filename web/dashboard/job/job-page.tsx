@@ -27,8 +27,10 @@ import { ItemsGrid } from './progress/items-grid.tsx';
 import { TiledPicture } from './results/tiled-picture.tsx';
 import { ProgressCard } from './progress/progress-card.tsx';
 import { ResultsCard } from './results/results-card.tsx';
-import { joinedMembers } from '../snapshot-store.ts';
-import { canAnyoneCompute, displayStateOf } from '../components/display-state.ts';
+import { formatDisplayState } from '../components/display-state.ts';
+import { useDisplayStatus } from '../components/use-display-status.ts';
+import { useStorageUse } from '../components/use-storage-use.ts';
+import { isEvictable } from '../../kernel/protocol/objects/retention.ts';
 import { otherNetworkHint } from '../formatting/network-names.ts';
 import { StatusNotice } from './status/status-notice.tsx';
 import { SourceCard } from './details/source-card.tsx';
@@ -66,7 +68,11 @@ export function JobPage({ id }: { id: string }) {
     case 'missing':
       return <MissingJob id={id} message={found.message} />;
     case 'found':
-      return <FoundJob job={found.job} />;
+      return found.job.activity.kind === 'removed' ? (
+        <RemovedJob job={found.job} />
+      ) : (
+        <FoundJob job={found.job} />
+      );
   }
 }
 
@@ -111,6 +117,22 @@ function MissingJob({ id, message }: { id: string; message: string }) {
   );
 }
 
+const RemovedJob = ({ job }: { job: Job }) => (
+  <>
+    <div>
+      <JobsBreadcrumb />
+      <Heading title={`${job.name} (removed)`}>{job.name}</Heading>
+    </div>
+    <div className="card" role="status">
+      <EmptyState title={job.reason}>
+        <p className="mute sm">
+          <Link to="/jobs">See your jobs.</Link>
+        </p>
+      </EmptyState>
+    </div>
+  </>
+);
+
 const unclaimed = (span: Span): Span => ({ ...span, state: 'waiting', by: '' });
 
 function FoundJob({ job }: { job: Job }) {
@@ -119,22 +141,18 @@ function FoundJob({ job }: { job: Job }) {
   const manifest = summary?.manifest;
   const overview = useOverview(job);
   const { status, idle } = useGroupStatus(job);
-  const canRun = useSnapshot((snapshot) =>
-    canAnyoneCompute(joinedMembers(snapshot), snapshot.groups?.value),
-  );
   const history = useThroughputHistory(job.id, overview);
   // Shards arrive in bursts, which would show as rates that no donor has.
   const isSharded = summary?.sharding !== undefined;
   const picture = usePictureSize(job, overview);
   const mine = job.submitter === own;
   const ended = hasEnded(job);
+  const statusOf = useDisplayStatus(summary === undefined ? [] : [summary]);
+  const storedBytes = useStorageUse(mine && ended && isEvictable(summary?.release))?.jobs[job.id];
   const shown =
-    job.state === 'uploading'
+    job.state === 'uploading' || summary === undefined
       ? null
-      : displayStateOf(
-          { state: job.state, isLoading: summary?.isLoading, ...job.progress },
-          idle || !canRun ? false : job.progress.running > 0 ? true : null,
-        );
+      : statusOf(summary, { handle: job, isIdle: idle, storedBytes });
   // If no donor is working on the job, any remaining claim has been released or its tab has closed.
   const spans = useMemo(
     () =>
@@ -159,7 +177,13 @@ function FoundJob({ job }: { job: Job }) {
       <Skeleton lines={2} label="Loading the job’s progress" />
     </div>
   ) : isDone && !hasOtherItems ? null : (
-    <ProgressCard job={job} overview={overview} mine={mine && !isJobOfCalls(summary)} idle={idle} />
+    <ProgressCard
+      job={job}
+      shown={shown}
+      overview={overview}
+      mine={mine && !isJobOfCalls(summary)}
+      idle={idle}
+    />
   );
   const itemsCard = (
     <section className="card stack" aria-label="Items in order">
@@ -198,7 +222,11 @@ function FoundJob({ job }: { job: Job }) {
         <div>
           <JobsBreadcrumb />
           <div className="title-line">
-            <Heading>{job.name}</Heading>
+            <Heading
+              title={shown === null ? job.name : `${job.name} (${formatDisplayState(shown)})`}
+            >
+              {job.name}
+            </Heading>
             {shown === null ? null : <JobStateBadge shown={shown} />}
           </div>
           <JobFacts job={job} summary={summary} mine={mine} />

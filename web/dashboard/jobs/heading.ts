@@ -1,5 +1,5 @@
 // The heading of the Jobs page. Pure.
-import type { DisplayState } from '../components/widgets.tsx';
+import type { DisplayState } from '../components/display-state.ts';
 
 /** `mine` is null while the jobs are loading. */
 export function jobsHeadingOf(mine: readonly DisplayState['state'][] | null): string {
@@ -13,5 +13,8 @@ export function jobsHeadingOf(mine: readonly DisplayState['state'][] | null): st
     return queued === 1
       ? 'One of your jobs is waiting for an idle machine'
       : `${queued} of your jobs are waiting for idle machines`;
-  return of('loading') > 0 ? 'Your jobs' : 'None of your jobs is running';
+  const waiting = of('waiting');
+  if (waiting > 0)
+    return waiting === 1 ? 'One of your jobs is waiting' : `${waiting} of your jobs are waiting`;
+  return of('loading') + of('unknown') > 0 ? 'Your jobs' : 'None of your jobs is running';
 }

@@ -1,8 +1,7 @@
-import { memo, useMemo, useState } from 'react';
+import { memo, useMemo } from 'react';
 import type { JobSummary } from '../../kernel/protocol/contracts/ledger.ts';
 import { useWallClock } from '../shell/use-wall-clock.ts';
 import { hasEnded } from '../../kernel/lib/jobs/terminal-states.ts';
-import { isEvictable } from '../../kernel/protocol/objects/retention.ts';
 import type { StorageUse } from '../../client/api/types.ts';
 import {
   DeleteSelected,
@@ -17,10 +16,11 @@ import { TableHead } from '../components/table-head.tsx';
 import { Link } from '../shell/router.tsx';
 import { bytes, count, duration, rate, formatTimeLeft } from '../../data/text/format.ts';
 import { formatDateTime } from '../formatting/date-time.ts';
-import { hasWorkersOf, displayStateOf } from '../components/display-state.ts';
+import type { DisplayStatus } from '../components/display-state.ts';
+import type { StatusOf } from '../components/use-display-status.ts';
 import { usePager } from '../components/pager.tsx';
-import { useDeps, useSnapshot } from '../shell/deps.ts';
-import { joinedMembers } from '../snapshot-store.ts';
+import { useDeps } from '../shell/deps.ts';
+import { useHistoryState } from '../shell/use-history-state.ts';
 import {
   filterJobsByName,
   nextSorting,
@@ -44,22 +44,29 @@ const filteredRowsMin = 8;
  */
 export function JobTable({
   jobs,
+  statusOf,
   from = false,
   stored,
 }: {
   jobs: readonly JobSummary[];
+  statusOf: StatusOf;
   from?: boolean;
   stored?: StorageUse['jobs'] | undefined;
 }) {
-  const [filter, setFilter] = useState('');
-  const [state, setState] = useState<StateFilter>('all');
-  const [sorting, setSorting] = useState<JobSorting | null>(null);
+  const list = from ? 'other jobs' : 'own jobs';
+  const [filter, setFilter] = useHistoryState(`${list} filter`, '');
+  const [state, setState] = useHistoryState<StateFilter>(`${list} state`, 'all');
+  const [sorting, setSorting] = useHistoryState<JobSorting | null>(`${list} sorting`, null);
   const now = useWallClock();
-  const found = useMemo(() => {
-    const matching = sortJobs(filterJobsByName(jobs, filter).filter(stateFilters[state]));
-    return sorting === null ? matching : sortJobsBy(matching, sorting, stored);
-  }, [jobs, filter, state, sorting, stored]);
-  const { first, end, pager, turn } = usePager(found.length, pageRows);
+  const matching = useMemo(() => sortJobs(filterJobsByName(jobs, filter)), [jobs, filter])
+    .map((job) => {
+      const storedBytes = stored?.[job.id];
+      return { job, storedBytes, status: statusOf(job, { storedBytes }) };
+    })
+    .filter(stateFilters[state]);
+  const rows = sorting === null ? matching : sortJobsBy(matching, sorting);
+  const found = rows.map(({ job }) => job);
+  const { first, end, pager, turn } = usePager(found.length, pageRows, `${list} page`);
   const selection = useSelection(found);
   return (
     <div className="stack">
@@ -122,13 +129,14 @@ export function JobTable({
                 </td>
               </tr>
             ) : null}
-            {found.slice(first, end).map((job) => (
+            {rows.slice(first, end).map(({ job, status, storedBytes }) => (
               <Row
                 key={job.id}
                 job={job}
+                {...status}
                 from={from}
                 now={now}
-                storedBytes={stored?.[job.id]}
+                storedBytes={storedBytes}
                 isSelected={selection.ids.has(job.id)}
                 select={from ? undefined : selection.select}
               />
@@ -190,7 +198,8 @@ const Row = memo(function Row({
   storedBytes,
   isSelected,
   select,
-}: {
+  ...shown
+}: DisplayStatus & {
   job: JobSummary;
   from: boolean;
   now: number;
@@ -200,13 +209,10 @@ const Row = memo(function Row({
 }) {
   const stored = storedBytes === undefined ? '' : bytes(storedBytes);
   const submitted = formatDateTime(job.manifest.createdAt, Math.max(now, job.manifest.createdAt));
-  const done = doneCount(job) + job.failed;
-  const items = totalCount(job);
-  const left = items - done;
-  const hasWorkers = useSnapshot((snapshot) =>
-    hasWorkersOf(job, joinedMembers(snapshot), snapshot.groups?.value),
-  );
-  const shown = displayStateOf(job, hasWorkers, storedBytes === 0 && isEvictable(job.release));
+  const done = doneCount(shown) + shown.failed;
+  const items = totalCount(shown);
+  const left = items - done - shown.lost;
+  const isCounted = shown.state !== 'loading' && shown.state !== 'unknown';
   return (
     <tr>
       <td>
@@ -217,7 +223,7 @@ const Row = memo(function Row({
           {job.manifest.rerun && <span className="mute sm"> rerun</span>}
           <span className="phone-only mute sm">
             {submitted}
-            {stored && ` · ${stored}`}
+            {stored && <span className="nowrap"> · {stored}</span>}
           </span>
         </Selectable>
       </td>
@@ -238,21 +244,21 @@ const Row = memo(function Row({
       </td>
       <td className="bar-cell">
         {/* A job that succeeded needs no progress bar. */}
-        {shown.state === 'loading' || (shown.state === 'done' && job.failed === 0) ? null : (
-          <JobBar label={`${job.manifest.name}, progress`} counts={job} />
+        {!isCounted || (shown.state === 'done' && shown.failed + shown.lost === 0) ? null : (
+          <JobBar label={`${job.manifest.name}, progress`} counts={shown} />
         )}
       </td>
       <td className="num wide">
-        {job.failed > 0 && shown.beside === '' ? (
-          <span className="wrong">{count(job.failed)} failed · </span>
+        {shown.failed > 0 && shown.state !== 'done' ? (
+          <span className="wrong">{count(shown.failed)} failed · </span>
         ) : null}
-        {done === items || shown.state === 'loading' ? null : <>{count(done)} of </>}
+        {done === items || !isCounted ? null : <>{count(done)} of </>}
         {count(items)}
         {hasLocalWork(job) && <div className="sm mute">{count(job.committed)} by donors</div>}
         {job.reused && <div className="sm mute">{count(job.reused)} from earlier runs</div>}
       </td>
       <td className="mute wide nowrap">
-        {shown.state === 'running' && !hasLocalWork(job)
+        {shown.state === 'running' && left > 0 && !hasLocalWork(job)
           ? `${formatTimeLeft(job.ratePerSecond > 0 ? left / job.ratePerSecond : null)}${job.ratePerSecond > 0 ? `, ${rate(job.ratePerSecond)} per second` : ''}`
           : job.endedAt === null || job.endedAt < job.manifest.createdAt
             ? ''

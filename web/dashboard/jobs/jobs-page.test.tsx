@@ -77,14 +77,15 @@ test('a long list is paged, and a filter starts again at its first page', async 
   await list.shows('No job matches the filter.');
 });
 
-test('jobs are sorted by a column, and filtered by their state', async () => {
+test('jobs are sorted by a column, and filtered by their state, also after Back', async () => {
   const net = await TestNetwork.open('sorting', { groups: 1, size: 1 });
   const numbers = [9, 10, 2, 3, 4, 5, 6, 7];
   for (const n of numbers) {
     const job = await net.map(20 - n, { name: `run ${n}.` });
     if (n % 5 === 0) await net.settle(job.pause());
   }
-  const list = openPage(net, net.tabs[0]!, '/jobs').part('region', 'Your jobs');
+  const page = openPage(net, net.tabs[0]!, '/jobs');
+  const list = page.part('region', 'Your jobs');
   const lists = (...expected: number[]) =>
     list.eventually(() => expect(list.text.match(/(?<=run )\d+/g)?.map(Number)).toEqual(expected));
   await list.click('Job');
@@ -95,6 +96,10 @@ test('jobs are sorted by a column, and filtered by their state', async () => {
   await list.click('Items');
   await lists(9, 2, 3, 4, 6, 7, 5, 10);
   await list.fill(/^Show/, 'paused');
+  await lists(5, 10);
+  await list.click('run 5.', 'link');
+  await page.find('heading', 'run 5.');
+  history.back();
   await lists(5, 10);
 });
 

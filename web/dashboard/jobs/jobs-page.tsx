@@ -1,23 +1,22 @@
 import type { JobSummary } from '../../kernel/protocol/contracts/ledger.ts';
-import { useState } from 'react';
 import { identityId } from '../../kernel/lib/ids.ts';
 import { gallery } from '../samples/gallery.ts';
 import { PendingSubmission } from '../new-job/submit/submission-status.tsx';
 import { EmptyState, Skeleton } from '../components/widgets.tsx';
 import { useSnapshot } from '../shell/deps.ts';
-import { joinedMembers } from '../snapshot-store.ts';
 import { Heading, Link, navigate } from '../shell/router.tsx';
 import { useHistory } from '../shell/use-history.ts';
-import { hasWorkersOf, displayStateOf } from '../components/display-state.ts';
+import { useHistoryState } from '../shell/use-history-state.ts';
+import { useDisplayStatus, type StatusOf } from '../components/use-display-status.ts';
 import { jobsHeadingOf } from './heading.ts';
 import { JobTable } from './job-table.tsx';
 import { OtherNetworkNote } from './other-network-note.tsx';
-import { useStorageUse } from './use-storage-use.ts';
+import { useStorageUse } from '../components/use-storage-use.ts';
 
 export function JobsPage() {
   const jobs = useSnapshot((snapshot) => snapshot.jobs);
   const own = useSnapshot((snapshot) => snapshot.self?.identity);
-  const [showsAll, setShowsAll] = useState(false);
+  const [showsAll, setShowsAll] = useHistoryState('all jobs', false);
   useHistory(showsAll ? {} : own === undefined ? null : { submitter: identityId(own) });
   const mine = jobs?.filter((job) => job.manifest.submitter === own) ?? [];
   const others = jobs?.filter((job) => job.manifest.submitter !== own && !job.partial) ?? [];
@@ -28,9 +27,8 @@ export function JobsPage() {
     (snapshot) =>
       snapshot.jobs === null || (snapshot.phase.kind === 'starting' && mine.length === 0),
   );
-  const groups = useSnapshot((snapshot) => snapshot.groups?.value);
-  const members = useSnapshot(joinedMembers);
-  const states = mine.map((job) => displayStateOf(job, hasWorkersOf(job, members, groups)).state);
+  const statusOf = useDisplayStatus([...mine, ...others]);
+  const states = mine.map((job) => statusOf(job).state);
   return (
     <>
       <div className="page-head">
@@ -56,13 +54,13 @@ export function JobsPage() {
         ) : mine.length === 0 ? (
           <NoJobs />
         ) : (
-          <OwnJobs jobs={mine} />
+          <OwnJobs jobs={mine} statusOf={statusOf} />
         )}
       </section>
       {others.length === 0 ? null : (
         <section className="card stack" aria-label="Other people’s jobs">
           <h2>Other people’s jobs in this group</h2>
-          <JobTable jobs={others} from />
+          <JobTable jobs={others} statusOf={statusOf} from />
         </section>
       )}
       {showsAll || isLoading ? null : (
@@ -93,8 +91,8 @@ export function JobsPage() {
   );
 }
 
-function OwnJobs({ jobs }: { jobs: readonly JobSummary[] }) {
-  return <JobTable jobs={jobs} stored={useStorageUse()?.jobs} />;
+function OwnJobs({ jobs, statusOf }: { jobs: readonly JobSummary[]; statusOf: StatusOf }) {
+  return <JobTable jobs={jobs} statusOf={statusOf} stored={useStorageUse()?.jobs} />;
 }
 
 function NoJobs() {

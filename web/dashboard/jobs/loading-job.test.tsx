@@ -33,5 +33,5 @@ test('the page of a job whose events never arrive stops loading', async () => {
   const { net, tab, id } = await manifestOnly();
   const page = openPage(net, tab, `/jobs/${id}`);
   await page.shows('finishedloading');
-  await page.shows('finishedqueued');
+  await page.shows('finishedunknown');
 });

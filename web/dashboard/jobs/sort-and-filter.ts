@@ -1,6 +1,14 @@
 // Sorts and filters the list of jobs. Pure.
 import type { JobSummary } from '../../kernel/protocol/contracts/ledger.ts';
 import { hasEnded } from '../../kernel/lib/jobs/terminal-states.ts';
+import { totalCount } from '../../kernel/lib/jobs/item-counts.ts';
+import { formatDisplayState, type DisplayStatus } from '../components/display-state.ts';
+
+export interface JobRow {
+  readonly job: JobSummary;
+  readonly status: DisplayStatus;
+  readonly storedBytes: number | undefined;
+}
 
 const rankOf: Record<JobSummary['state'], number> = {
   running: 0,
@@ -36,27 +44,25 @@ export function filterJobsByName(
   );
 }
 
-/** A finished job with some failed items is both done and failed. */
+/** A finished job with some failed or lost items is both done and failed. */
 export const stateFilters = {
   all: () => true,
-  active: (job) => !hasEnded(job) && job.state !== 'paused',
-  paused: ({ state }) => state === 'paused',
-  done: ({ state }) => state === 'done',
-  'with failures': ({ state, failed }) => state === 'failed' || failed > 0,
-  cancelled: ({ state }) => state === 'cancelled',
-} as const satisfies Record<string, (job: JobSummary) => boolean>;
+  active: ({ job }) => !hasEnded(job) && job.state !== 'paused',
+  paused: ({ status }) => status.state === 'paused',
+  done: ({ status }) => status.state === 'done',
+  'with failures': ({ status }) => status.state === 'failed' || status.failed + status.lost > 0,
+  cancelled: ({ status }) => status.state === 'cancelled',
+} as const satisfies Record<string, (row: JobRow) => boolean>;
 export type StateFilter = keyof typeof stateFilters;
 
-type SortKey = (job: JobSummary, storedBytes: number) => number | string;
-
 /** By the label of the column. */
-export const sortKeys: Readonly<Record<string, SortKey>> = {
-  Job: ({ manifest }) => manifest.name,
-  State: ({ state }) => state,
-  Items: ({ items }) => items,
-  Time: ({ endedAt, manifest }) => (endedAt === null ? 0 : endedAt - manifest.createdAt),
-  Submitted: ({ manifest }) => manifest.createdAt,
-  Stored: (_, storedBytes) => storedBytes,
+export const sortKeys: Readonly<Record<string, (row: JobRow) => number | string>> = {
+  Job: ({ job }) => job.manifest.name,
+  State: ({ status }) => formatDisplayState(status),
+  Items: ({ status }) => totalCount(status),
+  Time: ({ job }) => (job.endedAt === null ? 0 : job.endedAt - job.manifest.createdAt),
+  Submitted: ({ job }) => job.manifest.createdAt,
+  Stored: ({ storedBytes = 0 }) => storedBytes,
 };
 
 export interface JobSorting {
@@ -72,14 +78,10 @@ export function nextSorting(current: JobSorting | null, label: string): JobSorti
 }
 
 /** Jobs with equal keys keep their order. */
-export function sortJobsBy(
-  jobs: readonly JobSummary[],
-  { label, descending }: JobSorting,
-  stored: Readonly<Record<string, number>> = {},
-): JobSummary[] {
-  const keyOf = (job: JobSummary) => sortKeys[label]!(job, stored[job.id] ?? 0);
+export function sortJobsBy(rows: readonly JobRow[], { label, descending }: JobSorting): JobRow[] {
+  const keyOf = sortKeys[label]!;
   const collator = new Intl.Collator(undefined, { numeric: true });
-  return jobs.toSorted((a, b) => {
+  return rows.toSorted((a, b) => {
     const [x, y] = descending ? [keyOf(b), keyOf(a)] : [keyOf(a), keyOf(b)];
     return typeof x === 'number' ? x - Number(y) : collator.compare(x, String(y));
   });

@@ -3,7 +3,7 @@ import { groupNameOf } from '../../kernel/lib/identity/generated-names.ts';
 import type { Neighbour } from '../../kernel/protocol/contracts/groups.ts';
 import type { ClockRelationOfJob, JobSummary } from '../../kernel/protocol/contracts/ledger.ts';
 import type { Member } from '../../kernel/protocol/contracts/membership.ts';
-import { displayStateOf } from '../components/display-state.ts';
+import { useDisplayStatus } from '../components/use-display-status.ts';
 import { usePager } from '../components/pager.tsx';
 import { JobStateBadge, Pill } from '../components/widgets.tsx';
 import { useDeps, useSnapshot } from '../shell/deps.ts';
@@ -68,6 +68,7 @@ export function LedgersCard({ group, members, neighbours }: LedgersCardProps) {
   const relationsOf = ({ id }: JobSummary) => relations.filter(({ job }) => job === id);
   const [selected, select] = useState<string | null>(null);
   const { first, end, pager } = usePager(jobs.length, pageRows);
+  const statusOf = useDisplayStatus(jobs.slice(first, end));
   if (jobs.length === 0) return null;
   const chosen = jobs.find(({ id }) => id === selected);
   const hasNeighbours = neighbours.length > 0;
@@ -98,7 +99,7 @@ export function LedgersCard({ group, members, neighbours }: LedgersCardProps) {
                   </button>
                 </td>
                 <td className={hasNeighbours ? 'wide' : undefined}>
-                  <JobStateBadge shown={displayStateOf(job, null)} />
+                  <JobStateBadge shown={statusOf(job)} />
                 </td>
                 <td className="wide">{job.home === group ? 'here' : groupNameOf(job.home)}</td>
                 {hasNeighbours ? (

@@ -11,6 +11,8 @@ import type { SliceHealth } from './object-source.ts';
 export interface ObjectHealth extends SliceHealth {
   readonly lossEstimate: number;
   readonly repairing: boolean;
+  /** This tab can read it without its holders. Checked only if too few of them are online. */
+  readonly isCompleteHere?: boolean;
 }
 
 export interface ResultHealth {
@@ -18,7 +20,7 @@ export interface ResultHealth {
   readonly objects: number;
   /** How many objects were checked: all, or an even sample if there are many. */
   readonly checked: number;
-  /** Checked objects with too few slices online to be read. */
+  /** Checked objects with too few slices online or in this tab to be read. */
   readonly unreadable: number;
   /** Checked objects with some slices offline. */
   readonly short: number;
@@ -85,7 +87,12 @@ export function resultHealthSource(bus: () => Bus): ResultHealthSource {
     if (missing.has(id) && !retries.has(id)) return gone;
     const held = await blocksClient.getHealth(bus(), { id, remote: true }, { timeoutMs: 8_000 });
     missing.delete(id);
-    if (held.ok) return held.value.body;
+    if (held.ok) {
+      const health = held.value.body;
+      if (health.online >= health.k) return health;
+      const here = await blocksClient.countMissingBytes(bus(), { object: id });
+      return { ...health, isCompleteHere: here.ok && here.value.body.missingBytes === 0 };
+    }
     missing.add(id);
     evictOldest(missing, missingMax);
     return gone;
@@ -121,12 +128,18 @@ export function sampleEvenly<T>(all: readonly T[], max: number): readonly T[] {
 
 export function resultHealthOf(objects: number, health: readonly ObjectHealth[]): ResultHealth {
   const spare = ({ k, online }: SliceHealth) => online - k;
+  const isUnreadable = (each: ObjectHealth) => spare(each) < 0 && !each.isCompleteHere;
   const weakest =
-    health.toSorted((a, b) => spare(a) - spare(b) || b.lossEstimate - a.lossEstimate)[0] ?? null;
+    health.toSorted(
+      (a, b) =>
+        Number(isUnreadable(b)) - Number(isUnreadable(a)) ||
+        spare(a) - spare(b) ||
+        b.lossEstimate - a.lossEstimate,
+    )[0] ?? null;
   return {
     objects,
     checked: health.length,
-    unreadable: health.filter((each) => spare(each) < 0).length,
+    unreadable: health.filter(isUnreadable).length,
     short: health.filter(({ n, online }) => online < n).length,
     weakest,
   };

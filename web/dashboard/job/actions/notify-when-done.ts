@@ -2,6 +2,8 @@
 import { serviceWorkers, sessionStorageIfAllowed } from '../../../adapters/storage/site-data.ts';
 import type { SnapshotStore } from '../../snapshot-store.ts';
 import { plural } from '../../../data/text/format.ts';
+import { doneCount } from '../../../kernel/lib/jobs/item-counts.ts';
+import { displayStatusOf } from '../../components/display-state.ts';
 import { notify } from '../../shell/show-notification.ts';
 
 const key = 'lull-tell';
@@ -63,17 +65,22 @@ export function notifyWhenDone(snapshots: SnapshotStore, go: (path: string) => v
     if (typeof data === 'object' && data !== null && 'go' in data && typeof data.go === 'string')
       go(data.go);
   });
-  return snapshots.subscribe(({ jobs }) => {
+  return snapshots.subscribe((snapshot) => {
+    const { jobs } = snapshot;
     if (subscribedJobs.size === 0 || jobs === null) return;
-    for (const { id, state, manifest, committed, failed } of jobs) {
+    for (const job of jobs) {
+      const { id, state, manifest } = job;
       const ended = endLabels[state];
       if (ended === undefined || !subscribedJobs.delete(id)) continue;
       save();
       if (typeof Notification === 'undefined' || Notification.permission !== 'granted') continue;
+      const status = displayStatusOf(job, snapshot);
+      const detail =
+        status.beside || (status.failed > 0 ? `${plural(status.failed, 'item')} failed` : '');
       void notify(
         {
           title: `${manifest.name} ${ended}`,
-          body: `${plural(committed, 'result')}${failed > 0 ? `, ${plural(failed, 'item')} failed` : ''}.`,
+          body: `${plural(doneCount(status), 'result')}${detail && `, ${detail}`}.`,
           path: `/jobs/${id}`,
         },
         () => {

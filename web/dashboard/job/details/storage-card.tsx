@@ -60,7 +60,10 @@ export function StorageCard({ job, mine }: { job: Job; mine: boolean }) {
   // What its owner has received or cancelled is deleted on its date, whoever chose that.
   const isSoft = manifest?.softExpiry === true && reason === undefined;
   const weakest = value?.weakest ?? null;
-  const status = weakest === null ? null : healthStatusOf(weakest, false, weakest.repairing);
+  const status =
+    weakest === null
+      ? null
+      : healthStatusOf(weakest, weakest.isCompleteHere === true, weakest.repairing);
   return (
     <section className="card keeping" aria-label="Result storage">
       <div>

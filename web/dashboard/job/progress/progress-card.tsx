@@ -2,6 +2,7 @@ import { hasEnded } from '../../../kernel/lib/jobs/terminal-states.ts';
 import type { Job, Overview } from '../../../client/api/types.ts';
 import { count, percent, plural, formatTimeLeft } from '../../../data/text/format.ts';
 import { useJobSummary, useSnapshot } from '../../shell/deps.ts';
+import type { DisplayStatus } from '../../components/display-state.ts';
 import { JobBar } from '../../components/job-bar.tsx';
 import {
   doneCount,
@@ -13,17 +14,21 @@ import {
 /** `idle`: no donor is working on the job, whatever claims are on record. */
 export function ProgressCard({
   job,
+  shown,
   overview,
   mine,
   idle,
 }: {
   job: Job;
+  /** null while the job is uploading. */
+  shown: DisplayStatus | null;
   overview: Overview | null;
   mine: boolean;
   idle: boolean;
 }) {
-  const { committed, failed, computedLocally = 0, reused = 0, etaSeconds } = job.progress;
-  const [done, items] = [doneCount(job.progress), totalCount(job.progress)];
+  const counts = shown ?? job.progress;
+  const { committed, failed, computedLocally = 0, reused = 0 } = counts;
+  const [done, items] = [doneCount(counts), totalCount(counts)];
   const isShared = hasLocalWork(job.progress);
   // A donor that still holds a part of an ended job is stopping.
   const claimed = hasEnded(job) || idle ? 0 : job.progress.running;
@@ -41,7 +46,7 @@ export function ProgressCard({
   const left = waits
     ? 'waiting for more input'
     : isActive && !idle && !isStalled && committed > 0
-      ? formatTimeLeft(etaSeconds)
+      ? formatTimeLeft(job.progress.etaSeconds)
       : '';
   return (
     <section className="card stack" aria-label="Progress">
@@ -51,6 +56,7 @@ export function ProgressCard({
           <span className="mute">
             · {count(done)} of {plural(items, 'item')}
             {job.open ? ' so far' : ''} done{failed > 0 ? `, ${count(failed)} failed` : ''}
+            {shown?.state === 'unknown' ? ', when this browser last heard of it' : ''}
             {claimed > 0
               ? ` · ${count(claimed)} handed out${runners > 0 ? ` to ${plural(runners, 'donor')}` : ''}`
               : ''}
@@ -59,7 +65,7 @@ export function ProgressCard({
         {/* Only the submitter knows how much work it has kept. */}
         <span className="mute">{isShared ? '' : left}</span>
       </div>
-      <JobBar thick label="Items done" counts={job.progress} claimed={claimed} />
+      <JobBar thick label="Items done" counts={counts} claimed={claimed} />
       <div className="between">
         <div className="legend sm mute">
           {reused > 0 && (

@@ -6,9 +6,9 @@ import { usePolled } from '../shell/use-polled.ts';
 /** Each poll asks other stores. */
 const pollMs = 15_000;
 
-/** What the user's data occupies; null until it is known. */
-export function useStorageUse(): StorageUse | null {
+/** What the user's data occupies; null until it is known, or unless it is wanted. */
+export function useStorageUse(isWanted = true): StorageUse | null {
   const { lull } = useDeps();
-  const load = useCallback(() => lull.storage(), [lull]);
+  const load = useCallback(async () => (isWanted ? lull.storage() : null), [lull, isWanted]);
   return usePolled(load, pollMs).value;
 }
