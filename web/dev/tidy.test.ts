@@ -98,7 +98,7 @@ const layers: readonly {
   {
     layer: 'platform',
     files:
-      /^web\/kernel\/(platform|service|clients\/.*|pace|group-caller|find-store-nodes|load-history|call-watchdog)\.ts$/,
+      /^web\/kernel\/(platform|service|clients\/.*|pace|group-caller|find-deleter|find-store-nodes|load-history|call-watchdog)\.ts$/,
     uses: ['lib', 'runtime', 'protocol'],
   },
   {

@@ -28,13 +28,15 @@ test('a small text is previewed as text, and an empty file is a valid object', a
 test('the selected files are deleted, except one that a job uses', async () => {
   const { net, page } = await openTab('delete');
   const put = (name: string) => net.settle(net.tabs[0]!.lull.put(name, { name }));
-  await put('spare.txt');
+  await net.settle(net.tabs[0]!.lull.put('0', { name: 'spare.mjs', type: 'text/javascript' }));
+  await put('input');
   await net.map(1, { name: 'Reader', shared: { 'a.txt': await put('used.txt') } });
-  for (const name of ['spare.txt', 'used.txt']) await page.click(`Select ${name}`, 'checkbox');
-  await page.click('Delete 2 files');
+  for (const name of ['spare.mjs', 'input', 'used.txt'])
+    await page.click(`Select ${name}`, 'checkbox');
+  await page.click('Delete 3 files');
   await page.part('dialog').click('Delete');
   await page.shows('The file "used.txt" is used by the job "Reader"');
-  await page.stopsShowing('spare.txt');
+  await page.stopsShowing(/spare\.mjs|input(?! of)/);
 });
 
 test('a denied file downloads nowhere while its uploader is online, who is told why', async () => {
@@ -53,6 +55,19 @@ test('a denied file downloads nowhere while its uploader is online, who is told 
   await page.part('table', 'My objects').shows(denial);
   await page.click('a.txt', 'link');
   await page.find('heading', 'This file is denied');
+});
+
+test('the page of a deleted file says so, whether it was open or not', async () => {
+  const net = await TestNetwork.open('deleted', { groups: 1, size: 3 });
+  const [owner, donor] = net.tabs as [Tab, Tab];
+  const file = await net.settle(owner.lull.put('text', { name: 'a.txt' }));
+  const path = `/data/${file.object}`;
+  const page = openPage(net, await net.join('visitor', false), path);
+  await page.shows('are online');
+  await net.settle(owner.lull.deleteFile(file));
+  await page.shows(`It was deleted by ${owner.lull.self.name}.`);
+  await openPage(net, donor, path).find('heading', 'This file was deleted');
+  await openPage(net, owner, path).shows('It was deleted by you.');
 });
 
 test('a missing object is reported', async () => {
@@ -138,7 +153,9 @@ test('files are listed ten to a page, the last to expire first, and apart from j
     const expiresAt = new Date(net.clock.wall() + (14 - n) * 86_400_000);
     await net.settle(net.tabs[0]!.lull.put(Uint8Array.of(n), { name: `file ${n}.`, expiresAt }));
   }
-  await net.map(1);
+  await net.settle(
+    net.tabs[0]!.lull.map('export default (n) => n;', [1], { name: 'triple' }).ready,
+  );
   const page = openPage(net, net.tabs[0]!, '/data');
   const table = page.part('table', 'My objects');
   await page.shows('1 – 10 of 11');

@@ -7,6 +7,7 @@ import { useDeps, useSnapshot } from '../shell/deps.ts';
 import { Heading, Link } from '../shell/router.tsx';
 import { Notice } from '../shell/shell.tsx';
 import { bytes, count, plural } from '../../data/text/format.ts';
+import { isFile } from '../../kernel/protocol/objects/object-manifest.ts';
 import { usePersistenceState } from './use-persistence-state.ts';
 import { CellLegend, healthStatusOfObject } from './health-cells.tsx';
 import { dataPageHeading } from './object-health-status.ts';
@@ -177,16 +178,9 @@ function SpaceCard() {
   );
 }
 
-/** Submitting a job uploads its code and input, which are listed apart from the user's files. */
-const isOfJob = ({ job, name, type }: ObjectInfo) =>
-  job !== undefined ||
-  name === 'input' ||
-  type === 'application/x-lull-items' ||
-  (type === 'text/javascript' && name.endsWith('.mjs'));
-
 function MyObjects({ mine: { value, error } }: { mine: Polled<ObjectListing> }) {
-  const ofJobs = value?.objects.filter(isOfJob) ?? [];
-  const files = value?.objects.filter((object) => !isOfJob(object)) ?? [];
+  const ofJobs = value?.objects.filter((object) => !isFile(object)) ?? [];
+  const files = value?.objects.filter(isFile) ?? [];
   return (
     <section className="card stack" aria-label="My objects">
       <div className="between">

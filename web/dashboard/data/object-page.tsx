@@ -1,4 +1,5 @@
 import { useCallback } from 'react';
+import { nameOf } from '../../kernel/lib/identity/generated-names.ts';
 import { isHex64 } from '../../kernel/lib/ids.ts';
 import { EmptyState, PeerName, Skeleton } from '../components/widgets.tsx';
 import { fileDenialMessage } from '../moderation/deny-list-messages.ts';
@@ -27,10 +28,19 @@ export function ObjectPage({ id }: { id: string }) {
     return objects.look(id);
   }, [objects, lull, id]);
   const { value, error } = usePolled(load, 2_000);
+  const own = useSnapshot((snapshot) => snapshot.self?.identity);
   const isId = isHex64(id);
   const denial = useSnapshot(({ denied }) => fileDenialMessage(denied, id));
-  if (denial !== undefined) return <DeniedObject reason={denial} />;
-  if (value !== null) return <ObjectDetails object={value} />;
+  if (denial !== undefined) return <RemovedFile heading="This file is denied" reason={denial} />;
+  if (value !== null && 'deletedBy' in value)
+    return (
+      <RemovedFile
+        heading="This file was deleted"
+        reason={`It was deleted by ${value.deletedBy === own ? 'you' : nameOf(value.deletedBy)}.`}
+      />
+    );
+  // After a failed lookup, the last one's health no longer holds.
+  if (value !== null && error === '') return <ObjectDetails object={value} />;
   return (
     <>
       <div className="page-head">
@@ -65,10 +75,10 @@ export function ObjectPage({ id }: { id: string }) {
   );
 }
 
-const DeniedObject = ({ reason }: { reason: string }) => (
+const RemovedFile = ({ heading, reason }: { heading: string; reason: string }) => (
   <>
     <div className="page-head">
-      <Heading title="Data">This file is denied</Heading>
+      <Heading title="Data">{heading}</Heading>
       <Link to="/data" className="btn ghost">
         All data
       </Link>

@@ -12,7 +12,7 @@ import { DownloadButton, DownloadOutcome, hasDownloadOutcome } from './download-
 import { HealthCells } from './health-cells.tsx';
 import { formatRetention } from './object-health-status.ts';
 import type { ObjectInfo } from '../sources/object-source.ts';
-import { pathOfObject, objectDisplayName } from '../formatting/object-names.ts';
+import { pathOfObject, objectDisplayName, splitName } from '../formatting/object-names.ts';
 import { useWallClock } from '../shell/use-wall-clock.ts';
 import { mediaTypeLabel } from './storage-messages.ts';
 import { TableHead } from '../components/table-head.tsx';
@@ -68,6 +68,7 @@ function Row({
   const download = useDownload(object.id);
   const denial = useSnapshot(({ denied }) => fileDenialMessage(denied, object.id));
   const name = objectDisplayName(object.name, object.id);
+  const [start, end] = splitName(name);
   const target = { id: object.id, name, type: object.type, size: object.size };
   return (
     <>
@@ -79,8 +80,9 @@ function Row({
             isSelected={selection?.ids.has(object.id) ?? false}
             select={selection?.select}
           >
-            <Link to={pathOfObject(object.id)} id={id} title={name}>
-              {name}
+            <Link to={pathOfObject(object.id)} id={id} title={name} aria-label={name}>
+              <span>{start}</span>
+              <span>{end}</span>
             </Link>
             <span className="mute sm">
               {mediaTypeLabel(object.type)}

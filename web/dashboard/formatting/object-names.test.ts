@@ -1,5 +1,11 @@
 import { describe, expect, it } from 'vitest';
-import { previewKind, findObjectId, objectFileName, objectDisplayName } from './object-names.ts';
+import {
+  previewKind,
+  findObjectId,
+  objectFileName,
+  objectDisplayName,
+  splitName,
+} from './object-names.ts';
 
 const id = 'ab12'.repeat(16);
 
@@ -50,3 +56,9 @@ describe('previews', () => {
     expect(previewKind(type, size)).toBe(kind),
   );
 });
+
+it('keeps the end of a long name apart, so that it is not cut off', () =>
+  expect(['a.txt', 'measurements of the tide, part 2.tar.gz'].map(splitName)).toEqual([
+    ['', 'a.txt'],
+    ['measurements of the tide, p', 'art 2.tar.gz'],
+  ]));

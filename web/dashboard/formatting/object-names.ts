@@ -22,6 +22,16 @@ export function objectDisplayName(name: string, id: string): string {
   return clean === '' ? `object ${id.slice(0, 8)}` : clean;
 }
 
+/** Such as '.tar.gz', with the few characters before it that often tell versions apart. */
+const nameEndChars = 12;
+
+/** The start of a name, which may be cut short, and its end, which must stay visible. */
+export function splitName(name: string): [start: string, end: string] {
+  const chars = Array.from(name);
+  const at = chars.length > 2 * nameEndChars ? -nameEndChars : 0;
+  return [chars.slice(0, at).join(''), chars.slice(at).join('')];
+}
+
 export function objectFileName(name: string, id: string): string {
   const clean = name
     .replaceAll(deceptiveChars, '')

@@ -5,6 +5,7 @@ import { objectsDroppedMax, type blocksContract } from '../../kernel/protocol/co
 import type { ReplyOf } from '../../kernel/protocol/contract.ts';
 import type { Bus } from '../../kernel/service.ts';
 import type { ObjectRef } from '../../client/api/types.ts';
+import { findDeleter } from '../../kernel/find-deleter.ts';
 import { unwrap } from '../../kernel/lib/outcome.ts';
 
 type Page = ReplyOf<typeof blocksContract, 'objects', 'query'>;
@@ -26,6 +27,10 @@ export interface SliceHealth {
 
 export type ObjectLookup = Omit<ObjectInfo, 'job' | 'mine'>;
 
+export interface DeletedFile {
+  readonly deletedBy: IdentityId;
+}
+
 export interface ObjectListing {
   readonly objects: readonly ObjectInfo[];
   /** More objects exist than were requested. */
@@ -39,7 +44,7 @@ export interface ObjectSource {
   /** Deletes what this browser stores for `owner`, and refuses it while the page is open. */
   dropAllOf(owner: string): Promise<void>;
   /** Looks up any object in the network by its id. */
-  look(id: string): Promise<ObjectLookup>;
+  look(id: string): Promise<ObjectLookup | DeletedFile>;
   /** The reference that the SDK accepts for the object. */
   reference(id: string): Promise<ObjectRef>;
   /** The object's first bytes, at least one segment's worth. */
@@ -81,6 +86,13 @@ export function objectSource(bus: () => Bus): ObjectSource {
     const id = objectId(text);
     const found = await blocksClient.getManifest(bus(), { id }, { timeoutMs: lookupTimeoutMs });
     return { id, manifest: unwrap(found).body.manifest };
+  };
+  const describe = async (text: string): Promise<ObjectLookup> => {
+    const { id, manifest } = await manifestOf(text);
+    const held = await healthOf(id);
+    const { name, type, size, expires, softExpiry, by } = manifest;
+    const { copies: _, ...health } = unwrap(held).body;
+    return { id, name, type, size, expires, softExpiry, by, ...health };
   };
   const source: ObjectSource = {
     async list(of, max, named = false) {
@@ -127,11 +139,14 @@ export function objectSource(bus: () => Bus): ObjectSource {
       };
     },
     async look(text) {
-      const { id, manifest } = await manifestOf(text);
-      const held = await healthOf(id);
-      const { name, type, size, expires, softExpiry, by } = manifest;
-      const { copies: _, ...health } = unwrap(held).body;
-      return { id, name, type, size, expires, softExpiry, by, ...health };
+      const [found] = await Promise.allSettled([describe(text)]);
+      const object = found.status === 'fulfilled' ? found.value : undefined;
+      // A tab may keep the manifest of a deleted file.
+      if (object !== undefined && object.online >= object.k) return object;
+      const deletedBy = isHex64(text) && (await findDeleter(bus(), objectId(text), object?.by));
+      if (deletedBy) return { deletedBy };
+      if (found.status === 'rejected') throw found.reason;
+      return found.value;
     },
   };
   return source;

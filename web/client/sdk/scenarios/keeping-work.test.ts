@@ -301,7 +301,12 @@ test('a file cannot be deleted while a job in another group uses it', async () =
   const file = await net.settle(lull.put('a\nb'));
   const job = await net.map(1, { shared: { 'a.txt': file }, open: true }, net.tabs[3]);
   await net.clock.advance(10_000);
-  await expect(net.settle(lull.deleteFile(file))).rejects.toMatchObject({ code: 'conflict' });
+  await expect(net.settle(lull.deleteFile(file))).rejects.toMatchObject({
+    code: 'conflict',
+    message: expect.stringContaining(
+      `once that job is deleted, or after ${new Date(job.expiresAt + 86_400_000).toISOString().slice(0, 10)}`,
+    ),
+  });
   await net.settle(job.delete());
   await net.clock.advance(10_000);
   await net.settle(lull.deleteFile(file));

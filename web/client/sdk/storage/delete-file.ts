@@ -1,7 +1,8 @@
 // Implements lull.deleteFile().
 import { nameOf } from '../../../kernel/lib/identity/generated-names.ts';
-import type { ObjectId } from '../../../kernel/lib/ids.ts';
+import type { IdentityId, ObjectId } from '../../../kernel/lib/ids.ts';
 import type { AppView } from '../../../kernel/protocol/contracts/apps.ts';
+import { findDeleter } from '../../../kernel/find-deleter.ts';
 import { loadHistory } from '../../../kernel/load-history.ts';
 import { ledgerClient } from '../../../kernel/clients/ledger.ts';
 import { isFile } from '../../../kernel/protocol/objects/object-manifest.ts';
@@ -10,7 +11,8 @@ import { LullError, valueOf } from '../errors.ts';
 import { findRetentionRecords, updateRetentionRecord } from '../release/retention-records.ts';
 import { fetchObjectManifest, objectIdOf } from './put-get-objects.ts';
 import { possibleFilesOf } from '../release/file-holds.ts';
-import { retentionOf } from '../../../kernel/protocol/objects/retention.ts';
+import { jobExpiry } from '../../../kernel/protocol/jobs/job-life.ts';
+import { expiryGraceMs } from '../../../kernel/limits.ts';
 
 /** @throws LullError 'refused' unless it is an own file; 'conflict' if it is in use */
 export async function deleteFile(
@@ -31,31 +33,37 @@ export async function deleteFile(
       throw inUseBy(`the app "${manifest.name}" (${app}). Stop the app first`);
   await loadHistory(bus, {});
   const listed = await ledgerClient.listJobs(bus);
+  // This tab's ledger lacks the jobs of other groups, but they have left holds.
+  const holds: { owner: IdentityId; expires: number }[] = (
+    await findRetentionRecords(bus, id)
+  ).filter(({ usedBy }) => usedBy !== undefined);
   for (const job of valueOf(listed, 'The jobs could not be listed').body.jobs) {
     if (job.state === 'cancelled' || !(await possibleFilesOf(bus, job)).has(id)) continue;
+    const { submitter: owner, name } = job.manifest;
     // An embedding page must not learn of other identities' jobs.
+    if (owner === bus.self.identity)
+      throw inUseBy(`the job "${name}" (${job.id}). Delete the job first`);
+    holds.push({ owner, expires: jobExpiry(job) });
+  }
+  const [last] = holds.toSorted((a, b) => b.expires - a.expires);
+  if (last !== undefined && last.expires + expiryGraceMs > wallMs) {
+    const user = last.owner === bus.self.identity ? 'yours' : nameOf(last.owner);
     throw inUseBy(
-      job.manifest.submitter === bus.self.identity
-        ? `the job "${job.manifest.name}" (${job.id}). Delete the job first`
-        : `a job of ${nameOf(job.manifest.submitter)}`,
+      `a job of ${user}. You can delete it once that job is deleted, or after ${formatUtc(last.expires + expiryGraceMs)} unless the job is extended`,
     );
   }
-  // This tab's ledger lacks the jobs of other groups.
-  const holds = (await findRetentionRecords(bus, id)).filter(({ usedBy }) => usedBy !== undefined);
-  const hold = holds.find(({ expires }) => retentionOf({ expires }, wallMs).verdict === 'keep');
-  if (hold !== undefined) throw inUseBy(`a job of ${nameOf(hold.owner)}`);
   const { expires, softExpiry } = file;
   await updateRetentionRecord(bus, { subject: id, expires, softExpiry, state: 'deleted' });
 }
 
+/** Rounded up to the minute: '2030-01-31 14:05 UTC'. */
+const formatUtc = (ms: number): string =>
+  `${new Date(ms + 59_999).toISOString().slice(0, 16).replace('T', ' ')} UTC`;
+
 /** Rethrows the error of a read, with the cause if the file was deleted. */
 export async function explainMissingFile(bus: Bus, ref: unknown, error: unknown): Promise<never> {
   if (!(error instanceof LullError) || error.code !== 'not-found') throw error;
-  const id = objectIdOf(ref);
-  const release = (await findRetentionRecords(bus, id)).find(
-    ({ subject, state }) => subject === id && state === 'deleted',
-  );
-  if (release === undefined) throw error;
-  // Without the file's manifest, its owner cannot be checked.
-  throw new LullError('not-found', `The file was deleted by ${nameOf(release.owner)}.`);
+  const deleter = await findDeleter(bus, objectIdOf(ref));
+  if (deleter === undefined) throw error;
+  throw new LullError('not-found', `The file was deleted by ${nameOf(deleter)}.`);
 }
