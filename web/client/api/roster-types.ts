@@ -31,8 +31,11 @@ export interface MachineInfo {
   /** `cores` counts the cores that may compute now, and `busy` those of them that do. */
   readonly cores: number;
   readonly busy: number;
-  /** The number of items that the machine has computed without error since its tab was opened. */
-  readonly items: number;
+  /**
+   * The number of items that the machine has computed without error since its tab was opened. It is
+   * null if the machine has not reported it.
+   */
+  readonly items: number | null;
   /** The mean time of the machine's latest items. */
   readonly itemMs: number | null;
   /**

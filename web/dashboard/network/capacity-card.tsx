@@ -1,7 +1,7 @@
 // The network's totals, and a chart of its offered and busy cores.
 import { useState } from 'react';
 import { count, formatSignificant } from '../../data/text/format.ts';
-import type { RosterTotals } from '../../kernel/protocol/contracts/roster-listing.ts';
+import type { Roster } from '../../kernel/protocol/contracts/roster.ts';
 import { useSnapshot } from '../shell/deps.ts';
 import {
   capacitySpans,
@@ -19,13 +19,14 @@ const axisLabels: Readonly<Record<CapacitySpan, readonly string[]>> = {
   day: ['24 h ago', '12 h ago', 'now'],
 };
 
-export function CapacityCard({ totals }: { totals: RosterTotals }) {
+export function CapacityCard({ roster: { totals, extent } }: { roster: Roster }) {
   const [span, setSpan] = useState<CapacitySpan>('hour');
   const figures = {
     'Cores offered': totals.cores,
     'Cores busy': totals.busy,
     Donors: totals.donors,
-    'Active jobs': totals.jobs,
+    // Only the server counts them.
+    'Active jobs': extent === 'offline' ? null : totals.jobs,
   };
   return (
     <section className="card stack" aria-label="Totals">
@@ -34,7 +35,7 @@ export function CapacityCard({ totals }: { totals: RosterTotals }) {
           {Object.entries(figures).map(([label, value]) => (
             <div key={label}>
               <dt>{label}</dt>
-              <dd>{count(value)}</dd>
+              <dd>{value === null ? '–' : count(value)}</dd>
             </div>
           ))}
         </dl>

@@ -80,6 +80,14 @@ function linesOf(event: NetworkEvent): HistoryLine[] {
           <PeerName identity={event.identity} /> left{sinceLastLook(event)}.
         </>,
       );
+    case 'slept':
+      return line(
+        'asleep',
+        'mute',
+        <>
+          <PeerName identity={event.identity} /> disconnected until it is needed.
+        </>,
+      );
     case 'lost':
       return line(
         'lost',

@@ -1,19 +1,21 @@
 // One list of the machines of all groups, which can be searched, filtered and sorted.
-import { memo, useState } from 'react';
+import { memo } from 'react';
 import { count, duration, formatSignificant, plural } from '../../data/text/format.ts';
 import type { Roster, RosterMachine } from '../../kernel/protocol/contracts/roster.ts';
-import type { PeerState } from '../../kernel/protocol/donors/peer-state.ts';
 import { FilterField } from '../components/filter-field.tsx';
 import { usePager } from '../components/pager.tsx';
 import { TableHead } from '../components/table-head.tsx';
 import { PeerName, Pill } from '../components/widgets.tsx';
 import { formatDateTime } from '../formatting/date-time.ts';
+import { hasNamesake } from '../formatting/namesakes.ts';
 import { useSnapshot } from '../shell/deps.ts';
+import { useHistoryState } from '../shell/use-history-state.ts';
 import { ChoiceButtons } from './choice-buttons.tsx';
 import {
   matches,
   rowFilters,
   rowsOf,
+  shownReasonOf,
   sortKeys,
   sortRows,
   withoutOldDepartures,
@@ -25,14 +27,6 @@ import { statusOfState } from './peer-status.ts';
 
 /** A school class fits on one page. */
 const pageRows = 40;
-/** These need no reason beside them. */
-const plainStates: ReadonlySet<PeerState> = new Set([
-  'computing',
-  'between parts',
-  'preparing',
-  'idle',
-  'not donating',
-]);
 
 interface MachineListProps {
   readonly title: string;
@@ -50,11 +44,16 @@ export const MachineList = memo(function MachineList({
   const sightings = useSnapshot((snapshot) => snapshot.rosterMemory.sightings);
   const names = useSnapshot((snapshot) => snapshot.ownNames);
   const now = useSnapshot((snapshot) => snapshot.lastRoster?.at ?? 0);
-  const [text, setText] = useState('');
-  const [filter, setFilter] = useState<RowFilter>('All');
-  const [order, setOrder] = useState<RowOrder | null>(null);
-  const all = rowsOf(roster, sightings, names);
-  const found = all.filter((row) => rowFilters[filter](row) && (text === '' || matches(row, text)));
+  const [text, setText] = useHistoryState('machines text', '');
+  const [filter, setFilter] = useHistoryState<RowFilter>('machines filter', 'All');
+  const [order, setOrder] = useHistoryState<RowOrder | null>('machines order', null);
+  const history = useSnapshot((snapshot) => snapshot.networkHistory);
+  const all = rowsOf(roster, sightings, names, history);
+  const found = all.filter(
+    (row) =>
+      rowFilters[filter](row) &&
+      (text === '' || matches(row, text, hasNamesake(names, row.identity))),
+  );
   const rows = sortRows(
     filter === 'All' && text === '' ? withoutOldDepartures(found) : found,
     order,
@@ -120,7 +119,7 @@ export const MachineList = memo(function MachineList({
           under Left.
         </p>
       )}
-      {all.some(({ items }) => items > 0) ? (
+      {all.some(({ items }) => (items ?? 0) > 0) ? (
         <p className="sm mute">
           Speed compares a machine’s latest items with those of the others on the same job, so
           unequal items can distort it. Items count from when a machine’s tab was opened.
@@ -138,7 +137,7 @@ interface RowProps {
 }
 
 function Row({ row, now, isChosen, onSelect }: RowProps) {
-  const { identity, machine, browser, items, seenAt } = row;
+  const { identity, machine, browser, items, mayHaveMore } = row;
   const notes = [
     machine?.self && 'you',
     machine && machine.tabs > 1 && `${machine.tabs} tabs`,
@@ -166,27 +165,28 @@ function Row({ row, now, isChosen, onSelect }: RowProps) {
       </td>
       <td className="num wide nowrap">{machine === undefined ? '–' : formatSpeed(machine)}</td>
       <td className="wide">{browser ?? '–'}</td>
-      <td className="num wide">{count(items)}</td>
-      <td className="num wide nowrap">
-        {seenAt === Infinity ? 'now' : seenAt === 0 ? '–' : formatDateTime(seenAt, now)}
+      <td className="num wide">
+        {items === null ? '–' : `${mayHaveMore ? '≥ ' : ''}${count(items)}`}
       </td>
+      <td className="num wide nowrap">{formatLastSeen(row, now)}</td>
     </tr>
   );
 }
 
-const needsReason = ({ state, kind, isDormant, runsOnlyJavaScript }: RosterMachine) =>
-  !plainStates.has(state) ||
-  kind === 'program' ||
-  isDormant ||
-  (state === 'idle' && runsOnlyJavaScript);
+function formatLastSeen({ seenAt, mayHaveStayed }: MachineRow, now: number): string {
+  if (seenAt === Infinity) return 'now';
+  if (seenAt === 0) return '–';
+  return `${formatDateTime(seenAt, Math.max(now, seenAt))}${mayHaveStayed ? ' or later' : ''}`;
+}
 
 function State({ machine }: { machine: RosterMachine }) {
-  const { state, reason, isSlow } = machine;
+  const { state, isSlow } = machine;
+  const reason = shownReasonOf(machine);
   return (
     <div className="machine-state">
       <Pill tone={statusOfState(state).tone}>{state}</Pill>
       {isSlow ? <Pill tone="coral">slow</Pill> : null}
-      {needsReason(machine) ? <span className="sm mute">{reason}</span> : null}
+      {reason === '' ? null : <span className="sm mute">{reason}</span>}
     </div>
   );
 }

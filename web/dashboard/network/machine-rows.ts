@@ -1,11 +1,12 @@
 // The rows of the list of machines, and how they are filtered and sorted. Pure.
-import { groupNameOf, nameOf } from '../../kernel/lib/identity/generated-names.ts';
+import { nameOf } from '../../kernel/lib/identity/generated-names.ts';
 import type { Roster, RosterMachine } from '../../kernel/protocol/contracts/roster.ts';
-import { peerStates } from '../../kernel/protocol/donors/peer-state.ts';
+import type { PeerState } from '../../kernel/protocol/donors/peer-state.ts';
 import { foldName } from '../formatting/fold-name.ts';
-import { departedOf, type Sighting } from '../sources/roster-changes.ts';
+import { lastMoveOf, type NetworkHistory } from '../sources/network-history.ts';
+import { departedOf, unobservedMs, type Sighting } from '../sources/roster-changes.ts';
 
-export interface MachineRow extends Omit<Sighting, 'at'> {
+export interface MachineRow extends Pick<Sighting, 'identity' | 'browser'> {
   readonly key: string;
   /** The display name, or else the generated one. */
   readonly label: string;
@@ -13,12 +14,19 @@ export interface MachineRow extends Omit<Sighting, 'at'> {
   readonly machine: RosterMachine | undefined;
   /** In ms since 1970. Infinity while the machine responds, and 0 if it never has. */
   readonly seenAt: number;
+  /** Nobody watched it go, so it may have stayed longer. */
+  readonly mayHaveStayed: boolean;
+  /** null if unknown. */
+  readonly items: number | null;
+  /** It may have computed more since it was last looked at. */
+  readonly mayHaveMore: boolean;
 }
 
 export function rowsOf(
   roster: Roster,
   sightings: readonly Sighting[],
   names: Readonly<Record<string, string>>,
+  history: NetworkHistory,
 ): MachineRow[] {
   const seenAt = new Map(sightings.map(({ identity, at }) => [identity, at]));
   const labelOf = ({ identity }: Pick<Sighting, 'identity'>) => names[identity] ?? nameOf(identity);
@@ -28,15 +36,48 @@ export function rowsOf(
     label: labelOf(machine),
     machine,
     seenAt: machine.state === 'not responding' ? (seenAt.get(machine.identity) ?? 0) : Infinity,
+    mayHaveStayed: machine.state === 'not responding',
+    mayHaveMore: false,
   }));
-  const departed = departedOf(sightings, roster).map((sighting) => ({
-    ...sighting,
-    key: sighting.identity,
-    label: labelOf(sighting),
-    machine: undefined,
-    seenAt: sighting.at,
-  }));
+  const departed = departedOf(sightings, roster).map((sighting) => {
+    const leftAt = departureTimeOf(sighting, history);
+    const mayHaveMore = leftAt === undefined || leftAt - sighting.at > unobservedMs;
+    return {
+      ...sighting,
+      key: sighting.identity,
+      label: labelOf(sighting),
+      machine: undefined,
+      seenAt: leftAt ?? sighting.at,
+      mayHaveStayed: leftAt === undefined,
+      items: mayHaveMore && sighting.items === 0 ? null : sighting.items,
+      mayHaveMore,
+    };
+  });
   return [...present, ...departed];
+}
+
+/** Sightings end when the page is left, but the history of this tab's group goes on. */
+function departureTimeOf({ identity, at }: Sighting, history: NetworkHistory): number | undefined {
+  const move = lastMoveOf(history, identity);
+  if (move === undefined || move.isUnobserved || !['left', 'lost'].includes(move.kind))
+    return undefined;
+  // The server lists a machine for a moment after it has gone.
+  return move.at > at - unobservedMs ? move.at : undefined;
+}
+
+/** These need no reason beside them. */
+const plainStates: ReadonlySet<PeerState> = new Set([
+  'computing',
+  'between parts',
+  'preparing',
+  'idle',
+  'not donating',
+]);
+
+export function shownReasonOf(machine: RosterMachine): string {
+  const { state, kind, isDormant, runsOnlyJavaScript, reason } = machine;
+  const isPlain = plainStates.has(state) && kind !== 'program' && !isDormant;
+  return isPlain && !(state === 'idle' && runsOnlyJavaScript) ? '' : reason;
 }
 
 const isComputing = ({ state }: RosterMachine) =>
@@ -60,22 +101,31 @@ export function withoutOldDepartures(rows: readonly MachineRow[]): MachineRow[] 
   return rows.filter((row) => !old.has(row));
 }
 
-export function matches({ label, identity, group, browser, machine }: MachineRow, text: string) {
-  const state = machine === undefined ? 'left' : `${machine.state} ${machine.reason}`;
-  const fields = [label, nameOf(identity), groupNameOf(group), browser, state];
+/** Searches only what the row shows. */
+export function matches(
+  { label, identity, browser, machine }: MachineRow,
+  text: string,
+  hasNamesake: boolean,
+) {
+  const state =
+    machine === undefined
+      ? ['left']
+      : [machine.state, machine.isSlow ? 'slow' : '', shownReasonOf(machine)];
+  const fields = [label, hasNamesake ? nameOf(identity) : '', browser, ...state];
   return foldName(fields.join('\n')).includes(foldName(text.trim()));
 }
 
 /** By column. A row without a value comes last in either direction. */
 export const sortKeys = {
   Machine: ({ label }) => label,
-  State: ({ machine }) => machine && peerStates.indexOf(machine.state),
+  State: ({ machine }) => machine?.state ?? 'left',
   'Cores busy': ({ machine }) =>
-    machine?.isDonor ? machine.cores + machine.busy / 1e4 : undefined,
-  Speed: ({ machine }) => machine?.speed ?? undefined,
+    machine?.isDonor ? machine.busy + machine.cores / 1e4 : undefined,
+  // A machine that shows only its time per item ranks below those with a relative speed.
+  Speed: ({ machine }) => machine?.speed ?? (machine?.itemMs ? -machine.itemMs : undefined),
   Browser: ({ browser }) => browser ?? undefined,
-  'Items done': ({ items }) => items,
-  'Last seen': ({ seenAt }) => Math.min(seenAt, Number.MAX_SAFE_INTEGER),
+  'Items done': ({ items }) => items ?? undefined,
+  'Last seen': ({ seenAt }) => Math.min(seenAt, Number.MAX_SAFE_INTEGER) || undefined,
 } satisfies Record<string, (row: MachineRow) => string | number | undefined>;
 
 export interface RowOrder {

@@ -6,10 +6,12 @@ import { resourcesClient } from '../../kernel/clients/resources.ts';
 import { groupNameOf } from '../../kernel/lib/identity/generated-names.ts';
 import { scriptedSandbox } from '../../kernel/testing/scripted-sandbox.ts';
 import { TestNetwork, tripleIn, type Tab } from '../../client/sdk/testing/test-network.ts';
+import { formatDateTime } from '../formatting/date-time.ts';
 import { connectSnapshots } from '../snapshot-store.ts';
 import { networkSource } from '../sources/network-source.ts';
 import { showsRows } from '../testing/page-content.ts';
 import { openPage, pageSnapshots, type TestPage } from '../testing/test-page.ts';
+import { sortRows, type MachineRow } from './machine-rows.ts';
 
 const inChrome = () => ({ browser: 'Chrome' });
 
@@ -427,4 +429,48 @@ test('every dot of the map has a title, and a neighbour’s members have names',
     [...document.querySelectorAll(selector)].map(({ textContent }) => textContent).join();
   for (const { lull } of net.tabs) expect(textsOf('.node > title')).toContain(lull.self.name);
   expect(textsOf('.node > text')).toContain(there[0]!.lull.self.name.slice(0, 3));
+});
+
+test('a donor that goes dormant is not lost', async () => {
+  const start = (tab: number) => ({ mayGoDormant: tab > 0 });
+  const net = await TestNetwork.open('dormant', { groups: 1, size: 2, start });
+  const donor = net.tabs[1]!;
+  const page = openPage(net, net.tabs[0]!, '/network');
+  await net.settle(resourcesClient.pause(donor.kernel.bus, { ms: 3_600_000 }));
+  await showsHistory(
+    page,
+    [`asleep${donor.lull.self.name} disconnected until it is needed.`],
+    new RegExp(donor.lull.self.name),
+  );
+});
+
+test('a donor that left while another page was open was last seen when it left', async () => {
+  const { net, donors, page, list } = await classOf('Ann', 'Ben');
+  await list.shows(/“Ann”idle.*“Ben”idle/);
+  await page.click('Data', 'link');
+  await pass(net, 120);
+  await net.kill([donors[0]!]);
+  await pass(net, 20);
+  const { at } = pageSnapshots().getState().networkHistory[0]!;
+  await page.click('Network', 'link');
+  await list.fill('Filter', 'left');
+  await showsRows(page, 'Peers', [
+    ['“Ann”', 'left', '–', '–', '–', '–', formatDateTime(at, Date.now())],
+  ]);
+});
+
+test('machines are sorted by their busy cores, not by those that they offer', () => {
+  const machine = (label: string, busy: number, cores: number) =>
+    ({ label, machine: { isDonor: true, busy, cores } }) as MachineRow;
+  const order = { label: 'Cores busy', descending: true } as const;
+  expect(sortRows([machine('idle', 0, 8), machine('busy', 1, 1)], order)[0]!.label).toBe('busy');
+});
+
+test('figures that only the server knows are not 0 while it is down', async () => {
+  const { net, page, list } = await classOf('Ann', 'Ben');
+  await list.shows('“Ann”');
+  net.directory.down();
+  await page.shows('Active jobs–');
+  await list.fill('Filter', 'Ann');
+  await showsRows(page, 'Peers', [['“Ann”', 'idle', '0 / 1', '–', '–', '–', 'now']]);
 });

@@ -68,7 +68,7 @@ export function NetworkPage() {
           {error} These figures may be out of date.
         </p>
       )}
-      <CapacityCard totals={roster.totals} />
+      <CapacityCard roster={roster} />
       {isByGroups ? groups : null}
       <MachineList
         title={

@@ -8,6 +8,7 @@ import {
   type GroupsView,
 } from '../../kernel/protocol/contracts/groups.ts';
 import { type GroupView, type Member } from '../../kernel/protocol/contracts/membership.ts';
+import { suspectAfterMs } from '../../kernel/limits.ts';
 import {
   withEvent,
   type NetworkChange,
@@ -104,7 +105,9 @@ export class GroupObserver {
       present.add(identity);
       this.#departures.set(peer, { identity, at: Date.now() });
       const silentSince = this.#suspectedAt.get(peer);
-      this.#add({ kind: silentSince === undefined ? 'left' : 'lost', identity }, silentSince);
+      // The server's notice of a departure raises a brief suspicion if it overtakes the goodbye.
+      const isLost = silentSince !== undefined && Date.now() - silentSince >= suspectAfterMs;
+      this.#add({ kind: isLost ? 'lost' : 'left', identity }, silentSince);
     }
     this.#suspectedAt = new Map(
       after

@@ -8,7 +8,8 @@ export type NetworkChange =
   | { readonly kind: 'entered'; readonly group: GroupId }
   | { readonly kind: 'dormant' }
   | {
-      readonly kind: 'joined' | 'left' | 'lost';
+      /** 'slept': it left the group on purpose, as a dormant tab. */
+      readonly kind: 'joined' | 'left' | 'lost' | 'slept';
       readonly identity: IdentityId;
       /** It happened earlier, while no page was following the roster. */
       readonly isUnobserved?: true;
@@ -39,6 +40,10 @@ export function withEvent(history: NetworkHistory, event: NetworkEvent): Network
   const evicted = sorted.filter(({ kind }) => kind === event.kind)[eventsPerKindMax];
   return evicted === event ? history : sorted.filter((other) => other !== evicted);
 }
+
+/** The event by which this machine last joined or left. */
+export const lastMoveOf = (history: NetworkHistory, identity: IdentityId) =>
+  history.filter((event) => 'identity' in event).find((event) => event.identity === identity);
 
 /** A repair has one event, whose count grows. */
 export function withRepair(

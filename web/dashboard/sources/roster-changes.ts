@@ -3,7 +3,7 @@
 import type { GroupId, IdentityId } from '../../kernel/lib/ids.ts';
 import type { Roster, RosterMachine } from '../../kernel/protocol/contracts/roster.ts';
 import { listedTabsMax } from '../../kernel/protocol/contracts/roster-listing.ts';
-import { withEvent, type NetworkHistory } from './network-history.ts';
+import { lastMoveOf, withEvent, type NetworkHistory } from './network-history.ts';
 
 /** A machine that has left stays in the list for this long. */
 export const departedShownMs = 3_600_000;
@@ -13,10 +13,11 @@ export const departedShownMs = 3_600_000;
  */
 const absenceMsMax = 15_000;
 /** If two rosters are further apart than this, nobody was looking in between. */
-const unobservedMs = 30_000;
+export const unobservedMs = 30_000;
 
 /** When and where a machine was last seen. `at` is in ms since 1970. */
-export interface Sighting extends Pick<RosterMachine, 'identity' | 'group' | 'browser' | 'items'> {
+export interface Sighting extends Pick<RosterMachine, 'identity' | 'group' | 'browser'> {
+  readonly items: number;
   readonly at: number;
 }
 
@@ -29,13 +30,21 @@ export function withSightings(
   { machines }: Roster,
   now: number,
 ): Sighting[] {
+  const before = new Map(sightings.map((sighting) => [sighting.identity, sighting]));
   const seen = new Map(
     machines
       .filter(({ state }) => state !== 'not responding')
       .filter(({ isDonor, browser }) => isDonor || browser !== null)
       .map(({ identity, group, browser, items }) => [
         identity,
-        { identity, group, browser, items, at: now },
+        {
+          identity,
+          group,
+          // Without the server, a machine's report is incomplete.
+          browser: browser ?? before.get(identity)?.browser ?? null,
+          items: items ?? before.get(identity)?.items ?? 0,
+          at: now,
+        },
       ]),
   );
   const others = sightings.filter(
@@ -81,9 +90,7 @@ export function withRosterChanges(
     event.kind === 'left' && at - event.at < absenceMsMax ? event.identity : undefined;
   const justLeft = new Set(history.map(hasJustLeft));
   const stayed = new Set<IdentityId | undefined>(
-    [...joined, ...roster.machines.filter(({ isDormant }) => isDormant)]
-      .map(({ identity }) => identity)
-      .filter((identity) => justLeft.has(identity)),
+    joined.map(({ identity }) => identity).filter((identity) => justLeft.has(identity)),
   );
   let next = stayed.size === 0 ? history : history.filter((one) => !stayed.has(hasJustLeft(one)));
   const when = { at, ...(at - before.at > unobservedMs && { isUnobserved: true as const }) };
@@ -95,5 +102,17 @@ export function withRosterChanges(
       identity,
       ...when,
     });
+  return withDormancy(next, roster);
+}
+
+/** A tab that goes dormant leaves its group like any other. Only the roster tells them apart. */
+function withDormancy(history: NetworkHistory, { machines }: Roster): NetworkHistory {
+  let next = history;
+  for (const { identity, isDormant, state } of machines) {
+    const move = isDormant && state !== 'not responding' ? lastMoveOf(next, identity) : undefined;
+    if (move?.kind !== 'left' && move?.kind !== 'lost') continue;
+    const others = next.filter((event) => event !== move);
+    next = withEvent(others, { ...move, kind: 'slept' });
+  }
   return next;
 }

@@ -20,7 +20,7 @@ export function machineCells(machine: MachineInfo): string[] {
     isDonor ? `${busy} / ${cores}` : '-',
     speed === null ? '-' : `${formatSignificant(speed, 2)}x`,
     machine.browser ?? '-',
-    count(machine.items),
+    machine.items === null ? '-' : count(machine.items),
     machine.reason,
   ];
 }

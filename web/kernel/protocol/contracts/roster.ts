@@ -59,7 +59,7 @@ const rosterMachineSchema = v.strictObject({
   runsOnlyJavaScript: v.boolean(),
   cores: natural,
   busy: natural,
-  items: natural,
+  items: v.nullable(natural),
   itemMs: v.nullable(amount),
   speed: v.nullable(amount),
   isSlow: v.boolean(),

@@ -17,8 +17,9 @@ import {
 } from '../../protocol/donors/peer-state.ts';
 import type { Listing } from '../../protocol/contracts/roster-listing.ts';
 
-/** Without the server, a tab knows all of a member's report but its browser. */
-export type KnownReport = Omit<StatusReport, 'browser'> & { readonly browser?: string };
+/** Without the server, a tab knows all of a member's report but its browser and its items. */
+export type KnownReport = Omit<StatusReport, 'browser' | 'items'> &
+  Partial<Pick<StatusReport, 'browser' | 'items'>>;
 
 export interface ListedTab extends MachineTab {
   readonly group: GroupId;
@@ -150,7 +151,7 @@ function lineOf(
     runsOnlyJavaScript: runsOnlyJavaScript(observed),
     cores,
     busy,
-    items: report?.items ?? 0,
+    items: report?.items ?? null,
     itemMs: itemTime?.itemMs ?? null,
     ...speedOf(itemTime, usualMs),
   };

@@ -38,7 +38,6 @@ export const rosterService: ServiceFactory<typeof rosterContract> = (context) =>
   const reportOf = ({ identity, offer }: Member): KnownReport => ({
     name: names.get(identity) ?? '',
     offer: offer && { state: offer.state, reason: offer.reason, sandbox: offer.sandbox },
-    items: 0,
     itemTime: null,
   });
 
