@@ -46,10 +46,10 @@ import { AppObjectRetention } from '../snapshots/object-retention.ts';
 /** A peer that refused to keep the app is not asked again for this long. */
 const refusalCooldownMs = 10_000;
 /**
- * After this long without contact a member is replaced, and a replica that is not a member gives
- * up.
+ * After this many election timeouts without contact a member is replaced, and a replica that is not
+ * a member gives up.
  */
-const absentAfterMs = 3_000;
+const absentAfterTimeouts = 5;
 const abandonedAfterMs = 60_000;
 /** A move is cancelled unless the owner repeats the request within this time. */
 const moveTimeoutMs = 3_000;
@@ -174,7 +174,7 @@ export class Keeper {
     const { raft } = this.replica;
     const { member } = this.label;
     const silenceMs = this.#now() - this.#lastContactAt;
-    if (raft.isLeader || silenceMs <= absentAfterMs) return false;
+    if (raft.isLeader || silenceMs <= this.#absentAfterMs) return false;
     const isCurrent = (position: LogPosition) => comparePositions(position, raft.last) >= 0;
     const [{ reported }, status, isMember] = [
       this.addresses,
@@ -210,7 +210,7 @@ export class Keeper {
     if (unavailability === 'leaving')
       return 'The keepers of this app have chosen to stop running it or reached a traffic limit, and no other donor is available.';
     if (unavailability !== undefined)
-      return 'The keepers of this app are using their machines, and no other donor is available.';
+      return 'The machines of this app’s keepers are in use or busy, and no other donor is available.';
     const exhausted = this.deps.registry.certificates.isExhausted(this.app)
       ? chainTooLongMessage
       : '';
@@ -279,7 +279,10 @@ export class Keeper {
     );
     const target = this.deps.registry.groupMembers.find(({ peer }) => peer === to);
     if (!isAvailableDonor(target) || this.#refusedAt.has(to))
-      throw new FaultError('refused', 'The target tab is not available to keep the app.');
+      throw new FaultError(
+        'refused',
+        'The donor that was to take over is busy or has left, or the app does not start there.',
+      );
     if (present.some((peer) => peer !== to && isSameIdentity(peer, to)))
       throw new FaultError('refused', 'The target donor already keeps the app in another tab.');
     this.#move = { to, until: this.#now() + moveTimeoutMs };
@@ -352,6 +355,10 @@ export class Keeper {
     );
   }
 
+  get #absentAfterMs(): number {
+    return absentAfterTimeouts * this.replica.raft.electionTimeoutMs;
+  }
+
   get #isSteppingDown(): boolean {
     const { at, term } = this.#steppedDown;
     return term === this.replica.raft.term && this.#now() < at + stepDownMs;
@@ -399,7 +406,7 @@ export class Keeper {
   }
 
   #isAbsent(member: MemberId): boolean {
-    return this.replica.raft.msSinceContact(member) > absentAfterMs;
+    return this.replica.raft.msSinceContact(member) > this.#absentAfterMs;
   }
 
   #conditionOf(member: MemberId): ReplicaCondition | undefined {

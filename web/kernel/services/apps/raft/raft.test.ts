@@ -7,7 +7,8 @@ import { peerId, type PeerId } from '../../../lib/ids.ts';
 import { seededRandom } from '../../../testing/seeded-random.ts';
 import { VirtualClock } from '../../../testing/virtual-clock.ts';
 import type { PersistentState, RaftMessage, RaftSnapshot } from './raft-types.ts';
-import { electionTimeoutMs, Raft, type UnstableState } from './raft.ts';
+import { electionTimeoutMsMin } from './election-timeout.ts';
+import { Raft, type UnstableState } from './raft.ts';
 
 interface Call {
   readonly caller: number;
@@ -217,7 +218,7 @@ async function minute(
     cutOff.clear();
   });
   await clock.finish(calling, 120_000);
-  await clock.advance(5 * electionTimeoutMs);
+  await clock.advance(5 * electionTimeoutMsMin);
   return { done, tabs: [...tabs.values()], made, restarts, differences };
 }
 

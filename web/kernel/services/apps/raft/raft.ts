@@ -4,6 +4,7 @@
 // next.
 import { assert } from '../../../lib/assert.ts';
 import type { Cancel, Clock, Random } from '../../../platform.ts';
+import { ElectionTimeout } from './election-timeout.ts';
 import { RaftLog } from './raft-log.ts';
 import {
   comparePositions,
@@ -21,8 +22,6 @@ import {
 } from './raft-types.ts';
 
 const heartbeatMs = 150;
-/** The minimum. Each timeout is drawn at random from up to twice this. */
-export const electionTimeoutMs = 600;
 const entriesPerMessageMax = 16;
 const writeRetryMs = 1_000;
 
@@ -63,6 +62,7 @@ export class Raft<T, S> {
   #votedFor: MemberId | undefined;
   #joining: boolean;
   readonly #log: RaftLog<T, S>;
+  readonly #timeout: ElectionTimeout;
   #role: 'follower' | 'pre-candidate' | 'candidate' | 'leader' = 'follower';
   #leader: MemberId | undefined;
   #commitIndex: number;
@@ -91,6 +91,7 @@ export class Raft<T, S> {
   ) {
     [this.#term, this.#votedFor, this.#joining] = [term, votedFor, joining];
     this.#log = new RaftLog(snapshot, entries);
+    this.#timeout = new ElectionTimeout(deps.clock);
     this.#commitIndex = snapshot.index;
     this.#stable = { term, index: this.last.index, writingIndex: 0 };
     this.#resetElectionTimer();
@@ -108,9 +109,14 @@ export class Raft<T, S> {
     return this.#role === 'leader';
   }
 
+  /** Each timeout is drawn at random from between this and twice this. */
+  get electionTimeoutMs(): number {
+    return this.#timeout.ms;
+  }
+
   /** Whether this member leads, or has heard from the leader within an election timeout. */
   get hasLeader(): boolean {
-    return this.isLeader || this.deps.clock.now() - this.#lastContactAt < electionTimeoutMs;
+    return this.isLeader || this.deps.clock.now() - this.#lastContactAt < this.electionTimeoutMs;
   }
 
   /**
@@ -211,7 +217,7 @@ export class Raft<T, S> {
     const responsive = members.filter(
       (one) =>
         one === this.deps.self ||
-        (this.hasCaughtUp(one) && this.msSinceContact(one) < electionTimeoutMs),
+        (this.hasCaughtUp(one) && this.msSinceContact(one) < this.electionTimeoutMs),
     );
     if (differ !== 1 || responsive.length * 2 <= members.length || !this.mayReconfigure)
       return false;
@@ -245,6 +251,8 @@ export class Raft<T, S> {
 
   receive(from: MemberId, message: RaftMessage<T, S>): void {
     if (this.#timer === undefined) return;
+    const isPreVote = 'isPreVote' in message && message.isPreVote;
+    if (!isPreVote) this.#timeout.onMessage(from, message.term);
     if (message.t === 'request-vote') return this.#onRequestVote(from, message);
     const isFutureTerm = message.t === 'vote-response' && message.isPreVote && message.voteGranted;
     if (message.term > this.#term && !isFutureTerm) this.#stepDown(message.term);
@@ -354,6 +362,7 @@ export class Raft<T, S> {
     if (!isPreVote) {
       [this.#term, this.#votedFor] = [term, self];
       this.#persist();
+      for (const member of this.#otherMembers()) this.#timeout.expect(member, term);
     }
     this.#resetElectionTimer();
     this.#whenStable(() => {
@@ -391,7 +400,8 @@ export class Raft<T, S> {
   }
 
   #heartbeat(): void {
-    const isResponsive = (member: MemberId) => this.msSinceContact(member) < 2 * electionTimeoutMs;
+    const isResponsive = (member: MemberId) =>
+      this.msSinceContact(member) < 2 * this.electionTimeoutMs;
     if (this.#learner !== undefined && !isResponsive(this.#learner)) this.#learner = undefined;
     for (const member of this.#followers.keys())
       if (member !== this.#learner && !this.members.includes(member))
@@ -564,7 +574,7 @@ export class Raft<T, S> {
   #resetElectionTimer(): void {
     const { clock, random } = this.deps;
     this.#timer?.();
-    this.#timer = clock.after(electionTimeoutMs * (1 + random.fraction()), () =>
+    this.#timer = clock.after(this.electionTimeoutMs * (1 + random.fraction()), () =>
       // A slow disk must not abort this member's own election, and a failing one must not disrupt
       // the others.
       this.#mayCampaign() && !this.#isWriting
