@@ -15,7 +15,6 @@ import type { Clock, Sandbox, SandboxHost } from '../platform.ts';
 import type { AppItem } from '../protocol/app-schemas.ts';
 import type { SandboxEvent, SandboxJob, SandboxSpan } from '../protocol/sandbox/sandbox-types.ts';
 
-const loadMs = 200;
 let drifts = 0;
 
 export interface ListSandbox extends Sandbox {
@@ -24,6 +23,8 @@ export interface ListSandbox extends Sandbox {
   reportedMs: number;
   /** How long each item keeps its core busy. */
   busyMs: number;
+  /** How long the code takes to load. The limit is that of a small script. */
+  loadMs: number;
 }
 
 export function listSandbox(clock: Clock): ListSandbox {
@@ -31,6 +32,7 @@ export function listSandbox(clock: Clock): ListSandbox {
   const sandbox: ListSandbox = {
     reportedMs: 1,
     busyMs: 0,
+    loadMs: 200,
     alive: () => alive.size,
     warm: () => undefined,
     open(job, host) {
@@ -70,9 +72,14 @@ export function listSandbox(clock: Clock): ListSandbox {
       };
       alive.add(host);
       const error = { index: 0, name: 'SyntaxError', message: 'Unexpected end.', stack: '' };
-      clock.after(loadMs, () =>
-        emit(code === 'unloadable' ? { type: 'failed', error } : { type: 'ready' }),
-      );
+      const loadMsMax = 4_000 * 2 ** (job.loadTimeouts ?? 0);
+      const late = { ...error, name: 'LoadError', message: 'The code did not finish loading.' };
+      if (sandbox.loadMs > loadMsMax)
+        clock.after(loadMsMax, () => emit({ type: 'failed', error: late, timedOut: true }));
+      else
+        clock.after(sandbox.loadMs, () =>
+          emit(code === 'unloadable' ? { type: 'failed', error } : { type: 'ready' }),
+        );
       return Promise.resolve(
         success({
           run: (span: SandboxSpan) =>

@@ -1,5 +1,6 @@
 // Test fixture: an app, its owner and some donors, as full kernels on a virtual clock.
 import { expect, onTestFinished } from 'vitest';
+import type { Clock } from '../../../kernel/platform.ts';
 import { listSandbox } from '../../../kernel/testing/list-app-sandbox.ts';
 import { TestGroup, type StartOptions } from '../../../kernel/testing/test-group.ts';
 import type { HostOptions } from '../../api/app-types.ts';
@@ -12,6 +13,7 @@ export async function hostTestApp(
   options: HostOptions = {},
   code = 'first',
   groupPeersMax = 24,
+  donorOptions = (_clock: Clock): StartOptions => ({}),
 ) {
   const group = new TestGroup({ seed: 'apps', script: () => 'hang', directory: { groupPeersMax } });
   const { clock } = group;
@@ -32,7 +34,7 @@ export async function hostTestApp(
   };
   const owner = await start('owner');
   const donors: (typeof owner)[] = [];
-  for (const n of upTo(donorCount)) donors.push(await start(`donor ${n}`));
+  for (const n of upTo(donorCount)) donors.push(await start(`donor ${n}`, donorOptions(clock)));
   await group.joined([owner, ...donors], donorCount);
   const done = <T>(work: Promise<T>) => clock.finish(work);
   const app = await done(owner.lull.host(code, { access: 'anybody', ...options }));

@@ -16,6 +16,7 @@ import { executorContract } from '../../protocol/contracts/executor.ts';
 import { groupsContract } from '../../protocol/contracts/groups.ts';
 import { membershipContract } from '../../protocol/contracts/membership.ts';
 import { resourcesContract, type ResourceState } from '../../protocol/contracts/resources.ts';
+import { LoadTimeouts } from '../../protocol/sandbox/load-timeouts.ts';
 import type { ServiceFactory } from '../../service.ts';
 import { findStoreNodes } from '../../find-store-nodes.ts';
 import { AppMemory } from './instance/app-memory.ts';
@@ -152,6 +153,7 @@ export const appsService: ServiceFactory<typeof appsContract> = (context) => {
       forks,
       cores,
       memory,
+      loadTimeouts: new LoadTimeouts(),
       denialReason,
       unavailability,
       storeNodes,

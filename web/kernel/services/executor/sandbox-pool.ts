@@ -14,6 +14,7 @@ import type {
   SandboxJob,
   SandboxSpan,
 } from '../../protocol/sandbox/sandbox-types.ts';
+import { LoadTimeouts } from '../../protocol/sandbox/load-timeouts.ts';
 import { Timer } from '../../runtime/timer.ts';
 import { PollPolicy } from './poll-policy.ts';
 import { openSandboxesMax } from './sandbox-retention.ts';
@@ -112,7 +113,7 @@ export class SandboxPool {
   readonly polls = new PollPolicy();
   /** All that are alive, the most recently released last. */
   readonly #sandboxes = new Set<PooledSandbox>();
-  readonly #loadTimeouts = new Map<string, number>();
+  readonly #loadTimeouts = new LoadTimeouts();
   readonly #itemBytes = new Map<string, number>();
   /** Jobs whose sandbox was taken over. One that runs again takes turns with others. */
   readonly #displaced = new Set<string>();
@@ -210,13 +211,9 @@ export class SandboxPool {
     handle: SandboxHandle,
     rewound?: { readonly spare: PooledSandbox; readonly load: LoadNextJob },
   ): Promise<Outcome<SandboxLoadResult>> {
-    const loadTimeouts = this.#loadTimeouts.get(key) ?? 0;
     return new Promise((resolve) => {
       let listen: Listener = (event) => {
-        if (event.type === 'failed' && event.timedOut) {
-          this.#loadTimeouts.set(key, loadTimeouts + 1);
-          evictOldest(this.#loadTimeouts, 256);
-        }
+        this.#loadTimeouts.observe(key, event);
         if (event.type === 'ready') resolve(success({ state: 'ready', sandbox }));
         if (event.type === 'failed' && event.isEngine)
           resolve(failure('not-found', event.error.message));
@@ -271,7 +268,7 @@ export class SandboxPool {
         isIdle: false,
         reservedUntil: 0,
       };
-      const loaded = loadTimeouts > 0 ? { ...job, loadTimeouts } : job;
+      const loaded = this.#loadTimeouts.applyTo(key, job);
       const host: SandboxHost = {
         event: (event) => {
           this.#observe(pooled, event);

@@ -166,26 +166,34 @@ export class AppOwner {
     return done;
   }
 
-  /** Without `target`, prefers a donor that does not keep the app yet, then another member. */
+  /** Without `target`, tries the donors that do not keep the app yet, then the other members. */
   async move(id: AppId, target: PeerId | null): Promise<PeerId> {
     const app = await this.#requireOwned(id);
+    if (target !== null) return this.#moveTo(id, target);
     const members = appMembersOf(app);
     const groupMembers = await this.#groupOf(members[0]);
     const keepers = groupMembers.filter(({ peer }) => members.includes(peer));
     const nonKeepers = groupMembers.filter(
       ({ identity }) => !keepers.some((one) => one.identity === identity),
     );
-    const to =
-      target ??
-      (
-        await this.#findWilling(
-          app,
-          initialMemberCandidates([...nonKeepers, ...keepers], new Set(members.slice(0, 1))),
-          1,
-        )
-      )[0];
-    if (to === undefined)
-      throw new FaultError('unreachable', 'No other donor is available to keep the app.');
+    const others = initialMemberCandidates(
+      [...nonKeepers, ...keepers],
+      new Set(members.slice(0, 1)),
+    );
+    let refusal = new FaultError('unreachable', 'No other donor is available to keep the app.');
+    for (const to of others) {
+      if ((await this.#findWilling(app, [to], 1)).length === 0) continue;
+      try {
+        return await this.#moveTo(id, to);
+      } catch (error) {
+        if (!(error instanceof FaultError) || error.code !== 'refused') throw error;
+        refusal = error;
+      }
+    }
+    throw refusal;
+  }
+
+  async #moveTo(id: AppId, to: PeerId): Promise<PeerId> {
     const send = (peer: PeerId) =>
       appsClient.transferLeadership(this.context, { app: id, to }, { peer });
     await this.primaries.request(id, send, (reply) => reply.done, slowRequestMs);

@@ -20,21 +20,17 @@ import {
   type Variables,
 } from '../../../protocol/app-schemas.ts';
 import type { SandboxJob } from '../../../protocol/sandbox/sandbox-types.ts';
-import type { AppMemory } from './app-memory.ts';
-import type { CoreLeases } from './core-leases.ts';
 import { parseAppManifest, applyRevision, type RegisteredApp } from '../registry/registered-app.ts';
 import type { AppObjects } from './app-object-store.ts';
 import type { AppResponses, SavedApp } from './saved-app.ts';
-import { AppSandbox } from './app-sandbox.ts';
+import { AppSandbox, type AppSandboxDeps } from './app-sandbox.ts';
 
 /** The size of the deduplication table. A retry from an evicted caller would be applied twice. */
 const callersMax = 1_000;
 
-export interface AppInstanceDeps {
+export interface AppInstanceDeps extends AppSandboxDeps {
   readonly platform: Platform;
   readonly objects: AppObjects;
-  readonly cores: CoreLeases;
-  readonly memory: AppMemory;
   /** Why this version of the app may not run here; undefined if it may. */
   denialReason(app: RegisteredApp): string | undefined;
 }
@@ -54,8 +50,8 @@ export class AppInstance {
     app: RegisteredApp,
     private readonly deps: AppInstanceDeps,
   ) {
-    this.#sandbox = new AppSandbox(deps.cores, deps.memory);
-    this.#spareSandbox = new AppSandbox(deps.cores, deps.memory);
+    this.#sandbox = new AppSandbox(app.id, deps);
+    this.#spareSandbox = new AppSandbox(app.id, deps);
     this.app = { ...app, manifest: parseAppManifest(app.signed), revision: undefined };
   }
 
@@ -133,10 +129,7 @@ export class AppInstance {
       if (isUpgrade) await sandbox.runOne({ kind: 'inherit', state, at, chance });
       else if (state !== null) await sandbox.runOne({ kind: 'restore', state });
       this.#sandbox.kill();
-      [this.#sandbox, this.#spareSandbox] = [
-        sandbox,
-        new AppSandbox(this.deps.cores, this.deps.memory),
-      ];
+      [this.#sandbox, this.#spareSandbox] = [sandbox, new AppSandbox(next.id, this.deps)];
     }
     this.app = next;
   }

@@ -8,6 +8,7 @@ import type { Sandbox, SandboxInstance } from '../../../platform.ts';
 import {
   appResponseBytesMax,
   unsaveableStateError,
+  type AppId,
   type AppItem,
 } from '../../../protocol/app-schemas.ts';
 import type {
@@ -15,6 +16,7 @@ import type {
   SandboxEvent,
   SandboxJob,
 } from '../../../protocol/sandbox/sandbox-types.ts';
+import type { LoadTimeouts } from '../../../protocol/sandbox/load-timeouts.ts';
 import { sandboxMiB } from '../../../protocol/sandbox/sandbox-size.ts';
 import type { AppMemory } from './app-memory.ts';
 import type { CoreLeases } from './core-leases.ts';
@@ -48,6 +50,12 @@ export interface AppItemResult {
 export const messageOf = (error: unknown): string =>
   error instanceof Error ? error.message : String(error);
 
+export interface AppSandboxDeps {
+  readonly cores: CoreLeases;
+  readonly memory: AppMemory;
+  readonly loadTimeouts: LoadTimeouts;
+}
+
 export class AppSandbox {
   #sandbox: SandboxInstance | undefined;
   #next = 0;
@@ -57,8 +65,8 @@ export class AppSandbox {
   #lost: SandboxLostError | undefined;
 
   constructor(
-    private readonly cores: CoreLeases,
-    private readonly memory: AppMemory,
+    private readonly app: AppId,
+    private readonly deps: AppSandboxDeps,
   ) {}
 
   /** @throws SandboxLostError if the code cannot be loaded or no sandbox can be opened */
@@ -76,19 +84,19 @@ export class AppSandbox {
       });
     const isWebKit = sandbox.webKit?.() !== undefined;
     const load = async () => {
-      void this.memory.reserve(this, sandboxMiB(job, 0, isWebKit));
+      void this.deps.memory.reserve(this, sandboxMiB(job, 0, isWebKit));
       if (this.#lost !== undefined) return;
-      const opened = await sandbox.open(job, {
+      const opened = await sandbox.open(this.deps.loadTimeouts.applyTo(this.app, job), {
         event: (event) => this.#onEvent(event),
         read: readOrDie,
         grow: ({ bytes }, grant) =>
-          void this.memory.reserve(this, sandboxMiB(job, bytes, isWebKit)).then(grant),
+          void this.deps.memory.reserve(this, sandboxMiB(job, bytes, isWebKit)).then(grant),
       });
       if (opened.ok) this.#sandbox = opened.value;
       else this.kill(opened.fault.message);
       if (this.#lost !== undefined) this.#sandbox?.kill();
     };
-    return this.cores.use(() => this.#startAndWait(load));
+    return this.deps.cores.use(() => this.#startAndWait(load));
   }
 
   /** Only between `open` and the first item, so that all replicas have the same layers. */
@@ -115,7 +123,7 @@ export class AppSandbox {
       bytes: concatBytes(encoded),
       ends,
     } as const;
-    await this.cores.use(() =>
+    await this.deps.cores.use(() =>
       this.#startAndWait(() =>
         this.#sandbox!.run({ first, end: this.#next, offset: 0, inputs, careful }),
       ),
@@ -137,7 +145,7 @@ export class AppSandbox {
     this.#lost ??=
       failure === undefined ? new SandboxStoppedError(done) : new SandboxLostError(done, failure);
     this.#sandbox?.kill();
-    this.memory.release(this);
+    this.deps.memory.release(this);
     this.#waiting?.reject(this.#lost);
   }
 
@@ -150,6 +158,7 @@ export class AppSandbox {
   }
 
   #onEvent(event: SandboxEvent): void {
+    this.deps.loadTimeouts.observe(this.app, event);
     if (event.type === 'ready' || event.type === 'finished') this.#waiting?.resolve();
     if (event.type === 'failed')
       this.kill(`The code cannot be loaded. ${event.error.name}: ${event.error.message}`);
