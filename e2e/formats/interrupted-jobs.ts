@@ -71,7 +71,7 @@ export async function interruptJobs(
       await job.evaluate((it) => it.setLayers([{ kind: 'deny', path: '/gate' }]));
     await job.evaluate((it) => it.append([2]));
     await isUnderWay();
-    // This waits for a periodic checkpoint, because a stop does not always save one.
+    // This waits for a periodic checkpoint, because a busy machine can miss the deadline of a stop.
     await expect
       .poll(() => job.evaluate(async (it) => (await it.standing()).journeys), { timeout: 60_000 })
       .toHaveLength(1);

@@ -1,11 +1,17 @@
 import { beforeEach, expect, test } from 'vitest';
 import { killedWorkerMsMax } from '../../kernel/limits.ts';
-import type { FrameToHost, HostToFrame } from '../../kernel/protocol/sandbox/frame-messages.ts';
+import type { HostToFrame } from '../../kernel/protocol/sandbox/frame-messages.ts';
 import { newerCodeRequest } from '../../kernel/protocol/sandbox/code-cache.ts';
-import type { SandboxEvent } from '../../kernel/protocol/sandbox/sandbox-types.ts';
+import type { SandboxEvent, SandboxJob } from '../../kernel/protocol/sandbox/sandbox-types.ts';
 import { VirtualClock } from '../../kernel/testing/virtual-clock.ts';
 import { loadTimeLimitMs } from './load-time-limit.ts';
-import { createInstance, gracefulPauseMsMax, pauseMsMax, rewindMsMax } from './sandbox-instance.ts';
+import {
+  createInstance,
+  gracefulPauseMsMax,
+  pauseMsMax,
+  rewindMsMax,
+  stopMsMax,
+} from './sandbox-instance.ts';
 import { SharedCodeCache } from './shared-code-cache.ts';
 import { SharedProcess } from './shared-process.ts';
 
@@ -28,11 +34,11 @@ beforeEach(() => {
 });
 
 /** A running sandbox, whose relay responds after 10 ms. */
-function running({ isPausable = true, stops = true } = {}) {
+function running({ isPausable = true, stops = true } = {}, loaded: SandboxJob = job) {
   const relay = { responds: true, isClean: true, delayMs: 10 };
   const deaths: SandboxEvent[] = [];
   const port = new EventTarget() as MessagePort;
-  const emit = (data: FrameToHost) => port.dispatchEvent(new MessageEvent('message', { data }));
+  const emit = (data: object) => port.dispatchEvent(new MessageEvent('message', { data }));
   port.postMessage = (message: HostToFrame) =>
     void clock.after(relay.delayMs, () => {
       if (message.t === 'throttle' && stops) emit({ t: 'suspended' });
@@ -42,7 +48,7 @@ function running({ isPausable = true, stops = true } = {}) {
     });
   const instance = createInstance(
     { port, process, remove: (mayBeRunning) => process.leave(port, mayBeRunning) },
-    { job, engine: undefined, modules: [], codeCache: undefined },
+    { job: loaded, engine: undefined, modules: [], codeCache: undefined },
     clock,
     { event: (event) => void (event.type === 'dead' && deaths.push(event)) },
   );
@@ -55,7 +61,7 @@ function running({ isPausable = true, stops = true } = {}) {
     emit({ t: 'event', event: { type: 'results', results }, lines: [] });
     emit({ t: 'event', event: { type: 'finished' } });
   };
-  return { ...instance, relay, deaths, finish };
+  return { ...instance, relay, deaths, emit, finish };
 }
 
 test('code that cannot pause is killed at once', async () => {
@@ -137,6 +143,21 @@ test.each([
     .then((isPaused) => ({ isPaused, settledMs: clock.now() - askedAt }));
   await clock.advance(3_000);
   expect(scenario).toMatchObject(await outcome);
+});
+
+test.each([
+  { stopsAfterMs: stopMsMax - 1, isSaved: true },
+  { stopsAfterMs: stopMsMax + 1, isSaved: false },
+])('a program gets time for its last save only if it stops in time: %o', async (scenario) => {
+  const shared = [{ role: 'stoppable', path: 'a.wasm', bytes: 1 }] as const;
+  const sandbox = running({}, { ...job, runtime: 'wasi', shared });
+  const saving = sandbox.save(true, {});
+  await clock.advance(scenario.stopsAfterMs);
+  sandbox.emit({ t: 'still' });
+  await clock.advance(4 * stopMsMax);
+  sandbox.emit({ t: 'saved', index: 0, follows: false, state: new Blob(['state']) });
+  expect((await saving) !== undefined).toBe(scenario.isSaved);
+  expect(sandbox.deaths).toEqual([]);
 });
 
 test('killing all sandboxes waits for none', () => {

@@ -45,7 +45,7 @@ export const pauseMsMax = 70;
 /** For code that is throttled already: on an overloaded machine its proof can be slow to arrive. */
 export const gracefulPauseMsMax = 2_000;
 /** An item that does not stop for its last save within this time is killed. */
-const stopMsMax = 500;
+export const stopMsMax = 500;
 /**
  * Once the item is paused, only our own code runs, to copy its state. That takes longer for a large
  * memory.
