@@ -85,7 +85,10 @@ export function formValuesOf(form: HTMLFormElement): FormValues {
   return (name) => ((data.get(name) as string | null) ?? '').trim();
 }
 
-/** A row of fields that adds an entry to a list. The fields are reset on success. */
+/**
+ * A row of fields that adds an entry to a list. The fields are reset, unless `add` rejects or
+ * resolves with false.
+ */
 export function AddForm({
   action,
   add,
@@ -103,8 +106,7 @@ export function AddForm({
         event.preventDefault();
         const form = event.currentTarget;
         run(async () => {
-          await add(formValuesOf(form));
-          form.reset();
+          if ((await add(formValuesOf(form))) !== false) form.reset();
         });
       }}
     >

@@ -3,7 +3,7 @@
 import { useMemo, useState } from 'react';
 import { bytes } from '../../data/text/format.ts';
 import { nameOf } from '../../kernel/lib/identity/generated-names.ts';
-import { ConfirmDialog } from '../components/confirm-dialog.tsx';
+import { ConfirmButton } from '../components/confirm-button.tsx';
 import { EmptyState, Skeleton } from '../components/widgets.tsx';
 import { useDeps, useSnapshot } from '../shell/deps.ts';
 import { Link } from '../shell/router.tsx';
@@ -67,37 +67,17 @@ export function StoredForOthers() {
 
 function DropButton({ sum, onDropped }: { sum: OwnerSum; onDropped: () => void }) {
   const { objects } = useDeps();
-  const [isAsking, setIsAsking] = useState(false);
   const name = nameOf(sum.by);
-  const drop = async () => {
-    await objects.dropAllOf(sum.by);
-    setIsAsking(false);
-    onDropped();
-  };
   return (
-    <>
-      <button
-        type="button"
-        className="btn ghost small"
-        aria-label={`Drop the data of ${name}`}
-        onClick={() => setIsAsking(true)}
-      >
-        Drop
-      </button>
-      {isAsking ? (
-        <ConfirmDialog
-          title={`Drop the data of ${name}?`}
-          action="Drop"
-          yes={drop}
-          onNo={() => setIsAsking(false)}
-        >
-          <p>
-            This deletes {bytes(sum.heldHereBytes)} from this browser, which refuses those objects
-            until you reload. Other donors keep their copies, and what has no other copy is lost.
-          </p>
-        </ConfirmDialog>
-      ) : null}
-    </>
+    <ConfirmButton
+      aria-label={`Drop the data of ${name}`}
+      question={`Drop the data of ${name}?`}
+      consequence={`This deletes ${bytes(sum.heldHereBytes)} from this browser, which refuses those objects until you reload. Other donors keep their copies, and what has no other copy is lost.`}
+      action="Drop"
+      yes={() => objects.dropAllOf(sum.by).then(onDropped)}
+    >
+      Drop
+    </ConfirmButton>
   );
 }
 

@@ -63,6 +63,7 @@ test('the console’s changes to the deny list, access and code policy reach the
     .part('region', 'Denied')
     .fillAll({ Type: 'identity', 'ID or link': someone, Reason: 'Spam' });
   await page.click('Deny');
+  await page.click('Add to deny list');
   const spam = { what: 'identity', id: someone, reason: 'Spam' };
   await kernelHas({ entries: [{ what: 'code', id: hash, reason: 'Mining' }, spam] });
   await page.click('Allow again');
@@ -76,6 +77,10 @@ test('the console’s changes to the deny list, access and code policy reach the
   await denyLink(`/#invite=${hash}`);
   await page.shows('This link leads to no job, app or file.');
   await denyLink(`/data/${hash}`);
+  await page.click('Not now');
+  await page.stopsShowing('Deny it on the whole site?');
+  await page.click('Deny');
+  await page.click('Add to deny list');
   const stolen = { what: 'content', id: hash, reason: 'Stolen' };
   await kernelHas({ entries: [spam, stolen] });
 

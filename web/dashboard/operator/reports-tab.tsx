@@ -14,6 +14,7 @@ import { denyListKind } from '../../kernel/protocol/operator/signed-lists.ts';
 import { usePolled } from '../shell/use-polled.ts';
 import { useWallClock } from '../shell/use-wall-clock.ts';
 import { ConfirmRow } from '../components/confirm-button.tsx';
+import { ConfirmDialog } from '../components/confirm-dialog.tsx';
 import { AddForm, Field, pastedId, ErrorMessage } from '../components/form-fields.tsx';
 import { Pill, Skeleton } from '../components/widgets.tsx';
 import { Link } from '../shell/router.tsx';
@@ -114,6 +115,11 @@ function ReportedJob({ session, entries, reports }: Props & { reports: readonly 
 
 function Denials({ session, entries }: Props) {
   const field = useId();
+  const [asked, setAsked] = useState<{ entry: DenyEntry; answer: (isDenied: boolean) => void }>();
+  const ask = (entry: DenyEntry) =>
+    new Promise<boolean>((answer) => setAsked({ entry, answer })).finally(() =>
+      setAsked(undefined),
+    );
   const allow = (id: string) =>
     session.change(denyListKind, (list) => ({
       entries: list.entries.filter((entry) => entry.id !== id),
@@ -145,7 +151,7 @@ function Denials({ session, entries }: Props) {
       <AddForm
         action="Deny"
         add={(entered) =>
-          addDenyEntry(session, {
+          ask({
             ...(deniedByLink(entered('id')) ?? {
               what: entered('what') as DeniedKind,
               id: pastedId(entered('id'), 'An id'),
@@ -173,6 +179,19 @@ function Denials({ session, entries }: Props) {
           placeholder="everybody can read it"
         />
       </AddForm>
+      {asked && (
+        <ConfirmDialog
+          title="Deny it on the whole site?"
+          action="Add to deny list"
+          yes={() => addDenyEntry(session, asked.entry).then(() => asked.answer(true))}
+          onNo={() => asked.answer(false)}
+        >
+          <p>
+            {kindLabels[asked.entry.what]} {asked.entry.id.slice(0, 12)}…: tabs refuse it, and
+            delete its data.
+          </p>
+        </ConfirmDialog>
+      )}
     </section>
   );
 }
