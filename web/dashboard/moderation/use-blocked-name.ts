@@ -2,7 +2,7 @@ import { groupNameOf } from '../../kernel/lib/identity/generated-names.ts';
 import { isHex32 } from '../../kernel/lib/ids.ts';
 import { useDeps, useSnapshot } from '../shell/deps.ts';
 import { useLabelOf } from '../shell/use-label-of.ts';
-import { useReceipts } from '../usage/use-receipts.ts';
+import { useReceipts } from '../shell/use-receipts.ts';
 
 /**
  * Returns a function that names an entry of the block list. The ids of jobs, apps and people look

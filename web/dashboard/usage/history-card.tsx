@@ -9,7 +9,7 @@ import { Notice } from '../shell/shell.tsx';
 import { bytes, count, duration, plural } from '../../data/text/format.ts';
 import { JobDialog } from '../moderation/job-dialog.tsx';
 import { receiptsFile, receiptsSummary, formatVerdicts } from './receipt-format.ts';
-import { useReceipts } from './use-receipts.ts';
+import { useReceipts } from '../shell/use-receipts.ts';
 
 const rowsShown = 6;
 

@@ -5,7 +5,7 @@ import { nameOf } from '../../kernel/lib/identity/generated-names.ts';
 import type { Receipt } from '../sources/donor-source.ts';
 import { HistoryCard } from './history-card.tsx';
 import { useAppWork } from './use-app-work.ts';
-import { useReceipts } from './use-receipts.ts';
+import { useReceipts } from '../shell/use-receipts.ts';
 import { save } from '../downloads/save-blob.ts';
 import { EmptyState, Skeleton } from '../components/widgets.tsx';
 import { useSnapshot } from '../shell/deps.ts';

@@ -1,6 +1,6 @@
 import { useCallback } from 'react';
-import { usePolled, type Polled } from '../shell/use-polled.ts';
-import { useDeps, useSnapshot } from '../shell/deps.ts';
+import { usePolled, type Polled } from './use-polled.ts';
+import { useDeps, useSnapshot } from './deps.ts';
 import type { Receipt } from '../sources/donor-source.ts';
 
 /** This machine's receipts, and when they were fetched. */
