@@ -131,8 +131,8 @@ export function normalized(row: readonly string[]): readonly string[] {
 }
 
 function parsed(raw: string, separator: Separator, preview = 0) {
-  const text = withoutAlignment(separator === '|' ? quoteEscapedBars(raw) : raw, separator);
-  const parse = (escapeChar: string) => {
+  const aligned = withoutAlignment(separator === '|' ? quoteEscapedBars(raw) : raw, separator);
+  const parse = (escapeChar: string, text = aligned) => {
     const { data, errors } = Papa.parse<string[]>(text, {
       delimiter: delimiterOf(separator),
       newline: '\n',
@@ -144,9 +144,32 @@ function parsed(raw: string, separator: Separator, preview = 0) {
   const standard = parse('"');
   // R's write.table escapes quotes with a backslash. Between spaces, as in "5\" pipe", that is no
   // syntax error.
-  if ((standard.wrong === undefined && separator !== ' ') || !text.includes('\\"')) return standard;
-  const escaped = parse('\\');
-  return escaped.wrong === undefined ? escaped : standard;
+  if ((standard.wrong !== undefined || separator === ' ') && aligned.includes('\\"')) {
+    const escaped = parse('\\');
+    if (escaped.wrong === undefined) return escaped;
+  }
+  if (standard.wrong === undefined || separator === ' ') return standard;
+  const enclosed = parse('"', encloseQuotations(aligned, separator));
+  return enclosed.wrong === undefined ? enclosed : standard;
+}
+
+/**
+ * A spreadsheet copies a cell such as `"big" bolt` as it is, where Papa Parse needs it quoted. A
+ * cell counts as one only if no later quote could as well be its end.
+ */
+function encloseQuotations(text: string, separator: Separator): string {
+  const delimiter = delimiterOf(separator);
+  const [plain, end] = [`[^"\n${delimiter}]`, `(?![^\n${delimiter}])`];
+  const wellFormed = `"[^"]*(?:""[^"]*)*" *${end}`;
+  // Cells hardly ever hold a tab, so there a cell ends at the next one, whatever its quotes.
+  const quotation =
+    separator === '\t'
+      ? `"${plain}*"[^\n\t]+`
+      : `(?:"${plain}*"${plain}+)+${end}(?![^"\n]*${plain}"${end})`;
+  return text.replaceAll(
+    new RegExp(`(?<![^\n${delimiter}])(?:${wellFormed}|(${quotation}))`, 'g'),
+    (cell, bare?: string) => (bare === undefined ? cell : `"${cell.replaceAll('"', '""')}"`),
+  );
 }
 
 /** Markdown escapes a bar inside a cell with a backslash. Papa Parse needs such a cell quoted. */

@@ -305,6 +305,19 @@ describe('stray quotes', () => {
     expect([rows.length, rows.at(-1)!['x']]).toEqual([4, 'a pipe of 5"']);
   });
 
+  it.each([
+    ['id\tx\n1\t"big" bolt\n2\tnut', ['"big" bolt', 'nut']],
+    ['id\tx\n1\t"big" or "small"\n2\t"two\nlines"', ['"big" or "small"', 'two\nlines']],
+    ['x,id\n"big" bolt,1\n"a, b",2', ['"big" bolt', 'a, b']],
+    ['x\n"big" bolt\nnut', ['"big" bolt', 'nut']],
+  ])('that a spreadsheet has copied as they are stay in their cell: %j', (text, cells) => {
+    expect(rowsOf(text, { header: 1 }).map(({ x }) => x)).toEqual(cells);
+  });
+
+  it('that may enclose a separator are not guessed at', () => {
+    expect(() => readText('x,y,z\n"5" pipe, long",3\na,b,4')).toThrow('text after its closing');
+  });
+
   it('that are malformed can be read as text', () => {
     const text = 'id\tx\n1\t"Yes," she said\n2\t"No';
     expect(() => readText(text)).toThrow(
