@@ -8,6 +8,7 @@ import { forgetParticipation } from '../adapters/profile/participation.ts';
 import { createProfileReloader } from '../adapters/profile/reload-tabs.ts';
 import { identityIdOf, webDigest, type Identity } from '../adapters/profile/web-crypto.ts';
 import { forgetInvite } from '../dashboard/share/invite-memory.ts';
+import { forgetDrafts } from '../dashboard/new-job/draft/storage/forget-drafts.ts';
 import type { PendingInvite, ProfileSource } from '../dashboard/sources/profile-source.ts';
 import { forgetRosterMemory } from '../dashboard/sources/roster-memory.ts';
 import { bytesOfHex, hexOf } from '../kernel/lib/bytes/bytes.ts';
@@ -163,6 +164,7 @@ export function profileSettings(
       forgetInvite(of.network);
       new ChoicesBackup(storeNameOf(of)).remove();
       unwrap(await removeStorage(storeNameOf(of)));
+      await forgetDrafts(of.network);
     },
     invite: {
       state: () => pending,

@@ -1,5 +1,5 @@
 // The New job page: the editor's completions, input generators and drafts.
-import { mkdir, writeFile } from 'node:fs/promises';
+import { mkdir, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Page } from '@playwright/test';
 import { expect, test } from '../../harness/cluster.ts';
@@ -92,7 +92,6 @@ test('the editor completes and checks the task API, a generator creates the item
   await page.goto(`${cluster.server.url}/jobs/${id}`);
   await page.getByRole('button', { name: 'Edit and rerun the failed items' }).click();
   await expect(page.getByLabel('Failure limit')).toHaveValue('2');
-  await page.waitForFunction(() => sessionStorage.getItem('lull-draft')?.includes('Infinity'));
   await page.reload();
   const args = page.getByLabel('Arguments', { exact: true });
   await expect(args).toHaveAttribute('contenteditable', 'true');
@@ -203,22 +202,31 @@ async function chainTypedJobs(page: Page): Promise<void> {
   await expect(page.getByRole('table', { name: 'Results' })).toContainText(/Small @cat.*Large dog/);
 }
 
-test('a draft outlives its tab, and is submitted once despite navigation', async ({ cluster }) => {
+const draftsOf = (page: Page) => page.getByRole('region', { name: 'Drafts' }).getByRole('listitem');
+
+test('a draft outlives its tab with its files, and is submitted once despite navigation', async ({
+  cluster,
+}, { outputDir }) => {
   const { page, profile } = await cluster.join('/jobs/new');
-  // The name comes last, so a saved draft that has it has the input too.
-  await page.getByLabel('Input', { exact: true }).fill('a\nb');
-  await page.getByLabel('Name', { exact: true }).fill('Written yesterday');
-  await page.waitForFunction(() =>
-    localStorage.getItem('lull-draft-left')?.includes('Written yesterday'),
-  );
+  const path = join(outputDir, 'rows.csv');
+  await mkdir(outputDir, { recursive: true });
+  await writeFile(path, 'n\n1\n2\n3\n');
+  await page.getByLabel('Input type').selectOption('table');
+  await page.getByLabel('Table file').setInputFiles(path);
+  await expect(page.getByText('That is 3 items.')).toBeVisible();
+  await page.waitForFunction(() => dispatchEvent(new Event('beforeunload', { cancelable: true })));
+  await rm(path);
+  const name = page.getByLabel('Name', { exact: true });
+  await name.pressSequentially('Written yesterday');
+  await page.reload();
+  await expect(name).toHaveValue('Written yesterday');
   await page.close();
 
-  const again = await profile.tab(`${cluster.server.url}/jobs/new`);
-  await expect(
-    again.getByText('You wrote a job in another tab, “Written yesterday”'),
-  ).toBeVisible();
-  await again.getByRole('button', { name: 'Restore it' }).click();
-  await expect(again.getByLabel('Input', { exact: true })).toHaveValue('a\nb');
+  const again = await profile.tab(`${cluster.server.url}/jobs/new?sample=fractal`);
+  await expect(again.getByText('Filled in: Fractal.')).toBeVisible();
+  await draftsOf(again).getByRole('button', { name: 'Written yesterday' }).click();
+  await expect(again.getByText('That is 3 items.')).toBeVisible();
+  await expect(draftsOf(again)).toHaveCount(1);
   await again.getByLabel('Input type').selectOption('File');
   await again.getByLabel('Input file').setInputFiles({
     name: 'large.txt',
@@ -239,7 +247,7 @@ test('a draft outlives its tab, and is submitted once despite navigation', async
 
   const later = await profile.tab(`${cluster.server.url}/jobs/new`);
   await expect(later.getByLabel('Name', { exact: true })).toHaveValue('');
-  await expect(later.getByText('You wrote a job in another tab')).toHaveCount(0);
+  await expect(draftsOf(later)).toHaveCount(1);
 });
 
 test('a dropped folder adds its files with their paths', async ({ cluster }, { outputDir }) => {

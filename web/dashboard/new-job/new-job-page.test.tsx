@@ -430,7 +430,7 @@ test('a program is submitted with its command line, a file in chunks and an audi
   expect(await net.settle(lull.jobs()[0]!.source())).toMatchObject({ code: 'tree -v' });
 });
 
-test('a draft comes back from Undo, from its file and from its link', async () => {
+test('a draft comes back from the list, from its file and from its link', async () => {
   const { page } = await openForm('Mine');
   const mine = { Name: 'Mine', 'Input type': 'json', Input: '[1, 2]' };
   await page.fillAll(mine);
@@ -440,7 +440,7 @@ test('a draft comes back from Undo, from its file and from its link', async () =
   const [template] = templates;
   await page.part('group', 'Templates').click(template!.name);
   await page.holds({ Name: template!.name });
-  await page.click('Undo');
+  await page.part('region', 'Drafts').click(/^Mine/);
   await page.holds(mine);
 
   await page.fill('Input type', 'files');
@@ -452,9 +452,34 @@ test('a draft comes back from Undo, from its file and from its link', async () =
   await page.holds(mine);
 
   await page.fill('Input', '[]');
-  followLink(await navigator.clipboard.readText());
+  followLink(`${await navigator.clipboard.readText()}.`);
   await page.shows('Read its code before you run it');
   await page.holds(mine);
+
+  await page.fill('Name', 'Doomed');
+  await page.click('Delete draft');
+  await page.part('dialog').click('Delete');
+  await page.part('region', 'Drafts').stopsShowing('Doomed');
+});
+
+test('a new table starts without choices, and a saved job asks for its file by name', async () => {
+  const { page } = await openForm('Tables');
+  await page.fillAll({ 'Input type': 'table', Input: 'id,n\n1,5\n2,6' });
+  await page.fill('Type of id', 'text');
+  await page.toggle('Row 3');
+  await page.fill('Input', 'id,n\n7,1\n8,2\n9,4');
+  await page.shows('That is 3 items.');
+  await page.holds({ 'Type of id': 'number' });
+
+  const file = new File(['id,n\n1,1\n2,3\n3,9\n4,2\n5,8'], 'all.csv');
+  await page.chooseFiles('Table file', file);
+  await page.shows('That is 5 items.');
+  await page.toggle('Row 2');
+  const saved = new File([await page.download('Save as file')], 'tables.lull.json');
+  await page.chooseFiles('Code, a program or a saved job', saved);
+  await page.shows('Choose all.csv again');
+  await page.chooseFiles('Input', file);
+  await page.shows('That is 4 items.');
 });
 
 /** As a browser's folder picker gives it. */

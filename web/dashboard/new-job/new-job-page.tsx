@@ -6,16 +6,18 @@ import { takesOption } from '../../client/api/runtimes.ts';
 import { ignoreEnterInFields, revealErrors } from '../components/form-behaviour.ts';
 import { Checkbox } from '../components/form-fields.tsx';
 import { JobsBreadcrumb } from '../components/jobs-breadcrumb.tsx';
+import { Skeleton } from '../components/widgets.tsx';
 import { useDeps } from '../shell/deps.ts';
 import { Heading, Link, navigate } from '../shell/router.tsx';
 import { Notice } from '../shell/shell.tsx';
 import { CodeCard } from './form/code-card.tsx';
 import { compileDraft } from './draft/compile-draft.ts';
-import { forTrial, specOf } from './draft/draft.ts';
-import { draftStore, isPristine, useDraft, type DraftState } from './draft/draft-store.ts';
+import { forTrial, isPristine, specOf, type Draft } from './draft/draft.ts';
+import { draftStore, useDraft } from './draft/draft-store.ts';
 import { resolveDraftFiles } from './submit/resolve-files.ts';
 import { InputField } from './input/input-field.tsx';
 import { DraftActions } from './form/draft-actions.tsx';
+import { DraftList } from './form/draft-list.tsx';
 import { CheckingField } from './checking/checking-field.tsx';
 import { OptionFields } from './form/option-fields.tsx';
 import { PurposeField } from './form/purpose-field.tsx';
@@ -30,13 +32,55 @@ import { ArgumentsAndReduceFields } from './form/arguments-and-reduce-fields.tsx
 const newJobPath = '/jobs/new';
 
 export function NewJobPage() {
+  const held = useDraft();
+  const { draft } = held;
+  const editing = useDraftEditing(held.key);
+  const { message, setMessage, switchDraft, fill, fillSample, addFiles } = editing;
+  return (
+    <>
+      <div className="page-head">
+        <div>
+          <JobsBreadcrumb />
+          <Heading title="New job">What should the others compute?</Heading>
+        </div>
+        <DraftActions
+          draft={draft}
+          onDraft={(load) => void fill(load)}
+          onFiles={(files) => void addFiles(Promise.resolve(files))}
+          onMessage={setMessage}
+        />
+      </div>
+      <DraftList state={held} onSwitch={switchDraft} />
+      <SamplePicker
+        pristine={!held.isOpening && isPristine(draft) && markedLink(location.search, null) === ''}
+        onFill={(sample) => void fillSample(sample)}
+      />
+      <Banner from={held.isOpening ? '' : held.from} message={message} />
+      {held.isOpening ? (
+        <div className="card stack">
+          <Skeleton lines={6} label="The draft is being opened" />
+          <button type="button" className="link" onClick={() => draftStore.cancelFill()}>
+            Cancel
+          </button>
+        </div>
+      ) : (
+        // With the key, neither a trial nor the editor's undo history reaches the next draft.
+        <DraftForm key={held.key} draft={draft} editing={editing} />
+      )}
+    </>
+  );
+}
+
+function DraftForm({
+  draft,
+  editing: { errors, setErrors, message, change, addFiles },
+}: {
+  draft: Draft;
+  editing: ReturnType<typeof useDraftEditing>;
+}) {
   const deps = useDeps();
   const { lull, durable, objects, snapshots, trials } = deps;
   const [trial, setTrial] = useState<Trial>();
-  const held = useDraft();
-  const { draft } = held;
-  const { errors, setErrors, message, setMessage, change, fill, fillSample, addFiles } =
-    useDraftEditing();
   // A submission continues after the user leaves the page, and is picked up again on return.
   const submission = useSubmission();
   const isSubmitting = isUnderWay(submission);
@@ -59,7 +103,6 @@ export function NewJobPage() {
     const checked = await check();
     // A second click may have come while the compiler was loading.
     if (!checked.ok || submissions.isBusy()) return;
-    draftStore.cancelFill();
     // Request persistent storage: a returning submitter is recognised by the identity stored in
     // this browser.
     void durable.ask();
@@ -83,123 +126,76 @@ export function NewJobPage() {
   const wrong = (field: string) => errors.find((error) => error.field === field)?.message;
 
   return (
-    <>
-      <div className="page-head">
-        <div>
-          <JobsBreadcrumb />
-          <Heading title="New job">What should the others compute?</Heading>
-        </div>
-        <DraftActions
-          draft={draft}
-          onDraft={(load) => void fill(load)}
-          onFiles={(files) => void addFiles(Promise.resolve(files))}
-          onMessage={setMessage}
-        />
-      </div>
-      <SamplePicker
-        pristine={isPristine(draft) && markedLink(location.search, null) === ''}
-        disabled={isSubmitting}
-        onFill={(sample) => void fillSample(sample)}
-      />
-      <Banner held={held} message={message} />
-      <form
-        ref={form}
-        className="new-job"
-        onSubmit={(event) => void submit(event)}
-        onKeyDown={ignoreEnterInFields}
-        noValidate
+    <form
+      ref={form}
+      className="new-job"
+      onSubmit={(event) => void submit(event)}
+      onKeyDown={ignoreEnterInFields}
+      noValidate
+    >
+      <CodeCard
+        draft={draft}
+        wrong={wrong}
+        onChange={change}
+        onFiles={(files) => void addFiles(files)}
       >
-        <CodeCard
-          draft={draft}
-          wrong={wrong}
-          onChange={change}
-          onFiles={(files) => void addFiles(files)}
-        >
-          <ArgumentsAndReduceFields draft={draft} wrong={wrong} onChange={change} />
-        </CodeCard>
-        <div className="new-job-side">
-          <div className="card input-card">
-            <InputField draft={draft} error={wrong('Input')} onChange={change} />
-          </div>
-          <div className="card stack">
-            <PurposeField draft={draft} wrong={wrong} onChange={change} />
-            {draft.kind === 'failed' && !draft.open ? null : (
-              <Checkbox
-                label="Keep open"
-                hint="Append more input and close the job on its page. The job can start without input."
-                on={draft.open}
-                onChange={(open) => change({ open })}
-              />
-            )}
-            {takesOption(draft.runtime, 'layers') ? (
-              <Checkbox
-                label="Log file access"
-                hint="The job’s page shows under Logs what each item opened, read and wrote."
-                on={draft.logsFileUse}
-                onChange={(logsFileUse) => change({ logsFileUse })}
-              />
-            ) : null}
-            <CheckingField
-              draft={draft}
-              trial={trial}
-              error={wrong('Comparison')}
-              onChange={change}
-            />
-            <OptionFields draft={draft} wrong={wrong} onChange={change} />
-          </div>
+        <ArgumentsAndReduceFields draft={draft} wrong={wrong} onChange={change} />
+      </CodeCard>
+      <div className="new-job-side">
+        <div className="card input-card">
+          <InputField draft={draft} error={wrong('Input')} onChange={change} />
         </div>
-        <TrialBar draft={draft} onTried={setTrial} check={() => check(forTrial(draft))}>
-          {submission === null ? (
-            <p className="sm mute">
-              Donors can read the job’s code and input. For confidential data, use{' '}
-              <Link to="/settings">private networks</Link>.
-            </p>
-          ) : (
-            <SubmissionStatus submission={submission} />
+        <div className="card stack">
+          <PurposeField draft={draft} wrong={wrong} onChange={change} />
+          {draft.kind === 'failed' && !draft.open ? null : (
+            <Checkbox
+              label="Keep open"
+              hint="Append more input and close the job on its page. The job can start without input."
+              on={draft.open}
+              onChange={(open) => change({ open })}
+            />
           )}
-          <button type="submit" className="btn" disabled={isSubmitting}>
-            Submit job
-          </button>
-        </TrialBar>
-      </form>
-    </>
+          {takesOption(draft.runtime, 'layers') ? (
+            <Checkbox
+              label="Log file access"
+              hint="The job’s page shows under Logs what each item opened, read and wrote."
+              on={draft.logsFileUse}
+              onChange={(logsFileUse) => change({ logsFileUse })}
+            />
+          ) : null}
+          <CheckingField
+            draft={draft}
+            trial={trial}
+            error={wrong('Comparison')}
+            onChange={change}
+          />
+          <OptionFields draft={draft} wrong={wrong} onChange={change} />
+        </div>
+      </div>
+      <TrialBar draft={draft} onTried={setTrial} check={() => check(forTrial(draft))}>
+        {submission === null ? (
+          <p className="sm mute">
+            Donors can read the job’s code and input. For confidential data, use{' '}
+            <Link to="/settings">private networks</Link>.
+          </p>
+        ) : (
+          <SubmissionStatus submission={submission} />
+        )}
+        <button type="submit" className="btn" disabled={isSubmitting}>
+          Submit job
+        </button>
+      </TrialBar>
+    </form>
   );
 }
 
-/** Reports the latest change to the form. */
-function Banner({
-  held: { draft, before, from, left },
-  message,
-}: {
-  held: DraftState;
-  message: FormMessage | null;
-}) {
+/** Says where the draft came from, and reports the latest change to the form. */
+function Banner({ from, message }: { from: string; message: FormMessage | null }) {
   if (message?.tone === 'coral') return <Notice tone="coral">{message.message}</Notice>;
-  const mayUndo = from !== '' && before !== null && !isPristine(before);
-  if (from !== '')
-    return (
-      <Notice tone={message?.tone ?? 'tide'}>
-        {from} {message?.message}{' '}
-        {mayUndo ? (
-          <button type="button" className="link" onClick={draftStore.undo}>
-            Undo
-          </button>
-        ) : null}
-      </Notice>
-    );
-  if (message !== null) return <Notice tone={message.tone}>{message.message}</Notice>;
-  if (left === null || !isPristine(draft) || from !== '') return null;
+  if (from === '' && message === null) return null;
   return (
-    <Notice tone="tide">
-      You wrote a job in another tab{left.name.trim() === '' ? '' : `, “${left.name.trim()}”,`} and
-      did not submit it.{' '}
-      <button type="button" className="link" onClick={draftStore.restoreUnsubmitted}>
-        Restore it
-      </button>{' '}
-      or{' '}
-      <button type="button" className="link" onClick={draftStore.discardUnsubmitted}>
-        discard it
-      </button>
+    <Notice tone={message?.tone ?? 'tide'}>
+      {from} {message?.message}
     </Notice>
   );
 }

@@ -191,9 +191,11 @@ export class TestPage {
   /** Waits until the fields with these labels have these values. A boolean means ticked or not. */
   async holds(values: Readonly<Record<string, string | boolean>>): Promise<void> {
     for (const [label, value] of Object.entries(values)) {
-      const field = await this.field(label);
       const property = typeof value === 'boolean' ? 'checked' : 'value';
-      await this.eventually(() => expect({ [label]: field[property] }).toEqual({ [label]: value }));
+      await this.eventually(() => {
+        const field = within(this.root()).getByLabelText<HTMLInputElement>(label);
+        expect({ [label]: field[property] }).toEqual({ [label]: value });
+      });
     }
   }
 

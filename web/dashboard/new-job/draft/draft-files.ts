@@ -11,6 +11,9 @@ export interface DraftFile extends TrialFile {
   readonly problem?: string;
 }
 
+/** Where in a chosen folder each item's file was. */
+export const itemPaths = new WeakMap<File, string>();
+
 /** Programs and packages only apply to their own runtime. */
 export const isUsedByRuntime = ({ role }: DraftFile, runtime: Runtime): boolean =>
   isSharedData({ role }) ||
@@ -61,7 +64,7 @@ export const withFiles = (
 export function filesError(files: readonly DraftFile[]): string | null {
   const missing = files.filter(({ from }) => from === null).map(({ path }) => path);
   if (missing.length > 0)
-    return `Choose ${missing.length > 5 ? `the ${missing.length} files` : missing.join(', ')} again: a saved job holds the names of files, not their contents.`;
+    return `Choose ${missing.length > 5 ? `the ${missing.length} files` : missing.join(', ')} again: the draft has the names of its files, but not their contents.`;
   const bad = files.find(({ problem }) => problem !== undefined);
   return bad === undefined ? null : `${bad.path} ${bad.problem}`;
 }

@@ -47,7 +47,22 @@ describe('draft serialisation', () => {
     const file = new File(['secret'], 'mine.txt');
     const text = draftToText({ ...draft, kind: 'file', file });
     expect(text).not.toContain('secret');
-    expect(draftFromText(text)).toMatchObject({ kind: 'file', file: null });
+    expect(draftFromText(text)).toMatchObject({
+      file: null,
+      missing: { file: { name: 'mine.txt', bytes: 6 } },
+    });
+  });
+
+  it('omits what the form hides', () => {
+    const text = draftToText({
+      ...draft,
+      kind: 'table',
+      text: { ...draft.text, table: 'secret', lines: 'secret' },
+      tableFile: { name: 'all.csv', bytes: new Uint8Array(3) },
+      checked: true,
+      checking: { ...draft.checking, module: 'secret' },
+    });
+    expect(text).not.toContain('secret');
   });
 
   it('saves the runtime and file names; objects stay linked, local files must be chosen again', () => {
@@ -74,11 +89,6 @@ describe('draft serialisation', () => {
     expect(validateDraft(opened)).toMatchObject({
       ok: false,
       errors: [{ field: 'Files', message: expect.stringMatching(/^Choose b-1\.whl again/) }],
-    });
-    // The browser's own copy preserves everything that was typed.
-    expect(draftFromText(draftToText(python, true))).toMatchObject({
-      code: python.code,
-      files: [{}, {}, { path: 'tree', from: null }],
     });
   });
 

@@ -11,7 +11,7 @@ import { byRuntime, codeOf, emptyDraft, activeFilesOf, type Draft } from './draf
 import type { DraftFile } from './draft-files.ts';
 import { inputFromSaved, savedInput, savedInputSchema } from './input-serialization.ts';
 import { optionFields } from './option-draft.ts';
-import { checkingSchema, defaultChecking } from './checking-draft.ts';
+import { checkingOptions, checkingSchema, defaultChecking } from './checking-draft.ts';
 
 const text = (max: number) => v.pipe(v.string(), v.maxLength(max));
 const code = text(codeBytesMax);
@@ -26,7 +26,7 @@ const draftSchema = v.strictObject({
   purposeLink: v.optional(text(1_000), ''),
   runtime: v.optional(v.picklist(runtimes), defaultRuntime),
   code,
-  /** The code for the other runtimes. Only present in this browser's own storage. */
+  /** The code for the other runtimes. Only in the drafts that 0.6.0 and earlier stored. */
   otherCode: v.optional(
     v.strictObject(byRuntime((runtime) => v.optional(code, emptyDraft.code[runtime]))),
     {},
@@ -51,8 +51,8 @@ const draftSchema = v.strictObject({
 /** Some apps truncate longer links. */
 export const linkCharactersMax = 30_000;
 
-/** Readable, editable JSON. `whole` includes the code and files of the other runtimes. */
-export function draftToText(draft: Draft, whole = false): string {
+/** Readable, editable JSON. It has only what the form shows, so that a link gives nothing away. */
+export function draftToText(draft: Draft): string {
   const { name, runtime, args, checked } = draft;
   // A value that the user has removed must not travel in a link.
   const storedArgs = Object.fromEntries(
@@ -60,26 +60,26 @@ export function draftToText(draft: Draft, whole = false): string {
       key === '' ? args === '' : args.includes(key),
     ),
   );
-  const unusedModules = whole || runtime === 'js' ? {} : { modules: [], entryPath: '' };
+  const unusedModules = runtime === 'js' ? {} : { modules: [], entryPath: '' };
   const edited = Object.entries({ ...draft, storedArgs, ...unusedModules }).filter(
     ([key, value]) =>
       Object.hasOwn(draftSchema.entries, key) &&
       !['code', 'files', 'checking'].includes(key) &&
       JSON.stringify(value) !== JSON.stringify(emptyDraft[key as keyof Draft]),
   );
-  const files = (whole ? draft.files : activeFilesOf(draft)).map(({ from, ...file }) => ({
+  const files = activeFilesOf(draft).map(({ from, ...file }) => ({
     ...file,
     ...(typeof from === 'string' && { object: from }),
   }));
+  const module = checkingOptions(draft).compare?.module ?? defaultChecking.module;
   const json = {
     lull: 'job',
     v: 1,
     name,
     ...Object.fromEntries(edited),
     code: codeOf(draft),
-    ...(whole && { otherCode: { ...draft.code, [runtime]: undefined } }),
     ...(files.length > 0 && { files }),
-    ...(checked && { checking: draft.checking }),
+    ...(checked && { checking: { ...draft.checking, module } }),
     input: savedInput(draft),
   };
   return `${JSON.stringify(json, null, 2)}\n`;

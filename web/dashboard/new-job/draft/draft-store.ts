@@ -1,150 +1,283 @@
-// Holds the form's draft outside the page and in browser storage, so that navigating away loses
-// nothing.
+// The drafts of a tab: which one the form shows, and which others there are. It lives outside the
+// page, so that navigating away loses nothing.
 import { useStore } from 'zustand';
 import { createStore } from 'zustand/vanilla';
-import {
-  localStorageIfAllowed,
-  sessionStorageIfAllowed,
-} from '../../../adapters/storage/site-data.ts';
-import { runtimes } from '../../../kernel/lib/jobs/runtimes.ts';
+import { sessionStorageIfAllowed, tabChannel } from '../../../adapters/storage/site-data.ts';
+import { publicNetwork } from '../../../kernel/lib/identity/network-key-derivation.ts';
 import { emptyDraft, type Draft } from './draft.ts';
-import { draftFromText, draftToText } from './draft-serialization.ts';
-import { emptyInput, isUntouched } from './input-draft.ts';
+import { deleteDraft, listDrafts, type DraftHead } from './storage/draft-database.ts';
+import { takeEarlierDrafts } from './storage/earlier-drafts.ts';
+import { OpenDraft } from './storage/open-draft.ts';
+import { dropEdits, leftEdits } from './storage/unsaved-edits.ts';
 
 export interface DraftState {
   readonly draft: Draft;
-  /** The draft before the last prefill, for undo. */
-  readonly before: Draft | null;
+  /** Identifies the shown draft in this tab, across its edits. */
+  readonly key: string;
+  readonly head: DraftHead;
   /** A message on where the content came from; '' if it was typed here. */
   readonly from: string;
-  /** An unsubmitted draft from another tab. */
-  readonly left: Draft | null;
+  /** Another draft is being loaded, and will take this one's place in the form. */
+  readonly isOpening: boolean;
+  readonly isCopyingFiles: boolean;
+  /** Another tab has changed the stored draft, so this one has become a copy. */
+  readonly isCopy: boolean;
+  /** Why the draft would not survive a reload whole; '' if it would. */
+  readonly problem: string;
+  /** The shown draft and all others that hold work, oldest first. */
+  readonly list: readonly DraftHead[];
+  /** The number of drafts that only other networks show. */
+  readonly elsewhere: number;
 }
 
-const key = 'lull-draft';
-/** The profile's latest unsubmitted draft, because a closed tab's session storage is lost. */
-const unsubmittedKey = 'lull-draft-left';
-/** Larger drafts are not saved, as that would slow the page. */
-const storedCharactersMax = 1_000_000;
+/** In sessionStorage: the id of the draft that a reload shows again. */
+const shownKey = 'lull-draft-shown';
+/** Until then, the tab that has stored a draft without work may still be reloaded. */
+const untouchedMsMax = 7 * 86_400_000;
 
-/** null if nothing is stored, or an older version stored something incompatible. */
-function read(from: Storage | undefined, name: string): Draft | null {
-  try {
-    const text = from?.getItem(name) ?? null;
-    return text === null ? null : draftFromText(text);
-  } catch {
-    return null;
+export class DraftStore {
+  readonly #owner = {
+    network: publicNetwork,
+    onProgress: (written?: DraftHead) => {
+      if (written !== undefined) {
+        this.#heads.set(written.id, written);
+        this.#otherTabs?.postMessage(null);
+      }
+      this.#publish();
+    },
+  };
+  #shown = new OpenDraft(this.#owner, emptyDraft);
+  /** Drafts stay in memory, because they may be unsaved, or have a submission under way. */
+  readonly #open = new Set([this.#shown]);
+  /** What the database has, by id. */
+  #heads = new Map<string, DraftHead>();
+  #from = '';
+  /** Identifies the latest load. Earlier ones are discarded when they finish. */
+  #opening: object | undefined;
+  #isRestoring = Boolean(sessionStorageIfAllowed()?.getItem(shownKey));
+  #started: Promise<void> | undefined;
+  #otherTabs: BroadcastChannel | undefined;
+  readonly states = createStore<DraftState>(() => this.#state());
+
+  /** Loads the list, and the draft that the tab showed before a reload. Later calls only wait. */
+  start(network: string): Promise<void> {
+    return (this.#started ??= this.#start(network));
+  }
+
+  current(): DraftState {
+    return this.states.getState();
+  }
+
+  /** With `key`, it changes that draft even if the form has moved on to another. */
+  change(part: Partial<Draft>, key = this.#shown.key): void {
+    void [...this.#open].find((open) => open.key === key)?.edit(part);
+    this.#publish();
+  }
+
+  /**
+   * Shows what `load` returns as a new draft. Resolves to null if superseded or cancelled.
+   * @throws what `load` throws, unless superseded or cancelled
+   */
+  fill<T extends { readonly draft: Draft; readonly from: string }>(
+    load: () => Promise<T>,
+  ): Promise<T | null> {
+    return this.#load(load, ({ draft, from }) => {
+      this.#show(new OpenDraft(this.#owner, draft), from);
+      void this.#shown.save();
+    });
+  }
+
+  /** Shows a draft of the list. @throws Error with a user-facing message */
+  async switchTo(id: string): Promise<void> {
+    if (id === this.#shown.head.id) return this.cancelFill();
+    const load = async () => {
+      const open = await this.#find(id);
+      if (open === undefined) throw new Error('Another tab has submitted or deleted that draft.');
+      return open;
+    };
+    await this.#load(load, (open) => this.#show(open));
+  }
+
+  /** Keeps the shown draft in the form, whatever is being loaded. */
+  cancelFill(): void {
+    [this.#opening, this.#isRestoring] = [undefined, false];
+    this.#publish();
+  }
+
+  /** Shows an empty form. The next job probably uses the same runtime. */
+  showBlank(): void {
+    this.#opening = undefined;
+    this.#show(this.#blank());
+  }
+
+  /** Deletes the shown draft with its files. */
+  async deleteShown(): Promise<void> {
+    await this.#discard(this.#shown);
+    // It may have been in the way of the others.
+    for (const open of this.#open) if (open.problem !== '') void open.save();
+  }
+
+  /**
+   * Deletes a draft after its submission, unless it was edited since. Returns whether the form
+   * showed it.
+   */
+  submitted(draft: Draft): boolean {
+    const open = [this.#shown, ...this.#open].find((each) => each.draft === draft);
+    const isShown = open === this.#shown && this.#opening === undefined;
+    // If that fails, the draft is listed again, where the user can delete it.
+    if (open !== undefined) this.#discard(open).catch(() => undefined);
+    return isShown;
+  }
+
+  /** Resolves when every draft is written, or has a problem. */
+  async saved(): Promise<void> {
+    const unsaved = [...this.#open].filter(({ head, isSaved }) => head.hasWork && !isSaved);
+    await Promise.all(unsaved.map((open) => open.save()));
+  }
+
+  /** For a page that is closing. Returns false if work would be lost. */
+  saveNow(): boolean {
+    return [...this.#open].map((open) => open.saveNow()).every(Boolean);
+  }
+
+  async #start(network: string): Promise<void> {
+    this.#owner.network = network;
+    const blank = this.#shown;
+    const shownId = sessionStorageIfAllowed()?.getItem(shownKey);
+    addEventListener('beforeunload', (event) => this.saveNow() || event.preventDefault());
+    // Phones close a page without the event above.
+    addEventListener('pagehide', () => this.saveNow());
+    this.#otherTabs = tabChannel('lull-drafts');
+    this.#otherTabs?.addEventListener('message', () => void this.#list());
+
+    const left = leftEdits().filter(([, { head }]) => this.#isVisible(head));
+    const { own, last } = takeEarlierDrafts();
+    if (last !== undefined) this.#adopt(last);
+    let restored = own && this.#adopt(own);
+    for (const [key, edits] of left) {
+      const open = await OpenDraft.recover(this.#owner, edits);
+      if (edits.head.id === shownId) restored = open;
+      if (open === restored || open.head.hasWork) this.#keep(open);
+      dropEdits(key);
+    }
+    await this.#list();
+    const head = this.#heads.get(shownId ?? '');
+    if (restored === undefined && head !== undefined && this.#isVisible(head))
+      restored = await this.#find(head.id).catch(() => undefined);
+    this.#isRestoring = false;
+    if (restored !== undefined && this.#shown === blank && !blank.head.hasWork)
+      this.#show(restored);
+    this.#publish();
+    for (const old of this.#heads.values())
+      if (!old.hasWork && old !== head && Date.now() - old.editedAt > untouchedMsMax)
+        await deleteDraft(old).catch(() => undefined);
+  }
+
+  #adopt(draft: Draft): OpenDraft {
+    const open = new OpenDraft(this.#owner, draft);
+    void open.edit({});
+    this.#keep(open);
+    return open;
+  }
+
+  /** Takes over a draft that only this tab has. */
+  #keep(open: OpenDraft): void {
+    this.#open.add(open);
+    open.saveNow();
+    void open.save();
+  }
+
+  async #list(): Promise<void> {
+    // Without a database, the list has the drafts in memory, and each of them reports the problem.
+    const heads = await listDrafts().catch(() => []);
+    this.#heads = new Map(heads.map((head) => [head.id, head]));
+    this.#publish();
+  }
+
+  /** Takes the draft from memory, unless another tab has written a newer one. */
+  async #find(id: string): Promise<OpenDraft | undefined> {
+    const open = [...this.#open].findLast(({ head }) => head.id === id);
+    const isLatest = !open?.isSaved || open.head.revision === this.#heads.get(id)?.revision;
+    return open !== undefined && isLatest ? open : OpenDraft.read(this.#owner, id);
+  }
+
+  async #load<T>(load: () => Promise<T>, show: (loaded: T) => void): Promise<T | null> {
+    const own = (this.#opening = {});
+    this.#publish();
+    try {
+      const loaded = await load();
+      if (this.#opening !== own) return null;
+      show(loaded);
+      return loaded;
+    } catch (error) {
+      if (this.#opening !== own) return null;
+      throw error;
+    } finally {
+      if (this.#opening === own) this.cancelFill();
+    }
+  }
+
+  #blank(): OpenDraft {
+    return new OpenDraft(this.#owner, { ...emptyDraft, runtime: this.#shown.draft.runtime });
+  }
+
+  #show(open: OpenDraft, from = ''): void {
+    const before = this.#shown;
+    [this.#shown, this.#from, this.#isRestoring] = [open, from, false];
+    this.#open.add(open);
+    if (!before.head.hasWork && this.#open.has(before))
+      this.#discard(before).catch(() => undefined);
+    this.#publish();
+  }
+
+  async #discard(open: OpenDraft): Promise<void> {
+    this.#open.delete(open);
+    this.#heads.delete(open.head.id);
+    if (open === this.#shown) this.#show(this.#blank());
+    try {
+      await open.discard();
+      this.#otherTabs?.postMessage(null);
+    } finally {
+      await this.#list();
+    }
+  }
+
+  /** A draft may move from the public network into a private one, but never out of one. */
+  #isVisible({ network }: DraftHead): boolean {
+    return network === this.#owner.network || network === publicNetwork;
+  }
+
+  #state(): DraftState {
+    const { draft, key, head, isCopyingFiles, isCopy, problem } = this.#shown;
+    const heads = new Map(this.#heads);
+    for (const open of this.#open) if (!open.isSaved) heads.set(open.head.id, open.head);
+    heads.delete(head.id);
+    const others = [...heads.values()].filter(({ hasWork }) => hasWork);
+    const visible = others.filter((other) => this.#isVisible(other));
+    return {
+      draft,
+      key,
+      head,
+      from: this.#from,
+      isOpening: this.#isRestoring || this.#opening !== undefined,
+      isCopyingFiles,
+      isCopy,
+      problem,
+      list: [...visible, head].toSorted((a, b) => a.createdAt - b.createdAt),
+      elsewhere: others.length - visible.length,
+    };
+  }
+
+  #publish(): void {
+    this.states.setState(this.#state());
+    if (this.#isRestoring) return;
+    try {
+      sessionStorageIfAllowed()?.setItem(shownKey, this.#shown.head.id);
+    } catch {
+      // After a reload, the draft is then only in the list.
+    }
   }
 }
 
-function initialState(): DraftState {
-  const own = read(sessionStorageIfAllowed(), key);
-  const left = own === null ? read(localStorageIfAllowed(), unsubmittedKey) : null;
-  return { draft: own ?? emptyDraft, before: null, from: '', left };
-}
-
-const store = createStore<DraftState>(initialState);
-let saving: ReturnType<typeof setTimeout> | undefined;
-/** Identifies the latest `fill`. Earlier ones are discarded when they finish. */
-let latestFill: object | undefined;
-store.subscribe(({ draft }) => {
-  clearTimeout(saving);
-  saving = setTimeout(() => {
-    try {
-      const text = draftToText(draft, true);
-      if (text.length > storedCharactersMax) return;
-      sessionStorageIfAllowed()?.setItem(key, text);
-      if (!isPristine(draft)) localStorageIfAllowed()?.setItem(unsubmittedKey, text);
-    } catch {
-      // Without storage, the draft lasts until the page closes.
-    }
-  }, 400);
-});
-
-export const draftStore = {
-  current: (): DraftState => store.getState(),
-  change: (part: Partial<Draft>) =>
-    store.setState((state) => ({ draft: { ...state.draft, ...part } })),
-  /**
-   * Fills the form from `load`, preserving edits made in the meantime; `undo` restores the previous
-   * draft. Resolves to null if superseded or cancelled.
-   * @throws what `load` throws, unless superseded or cancelled
-   */
-  async fill<T extends { readonly draft: Draft; readonly from: string }>(
-    load: () => Promise<T>,
-  ): Promise<T | null> {
-    const own = (latestFill = {});
-    const initial = store.getState().draft;
-    try {
-      const filled = await load();
-      if (latestFill !== own) return null;
-      store.setState(({ draft: now }) => ({
-        draft: withChanges(filled.draft, initial, now),
-        before: now,
-        from:
-          now === initial ? filled.from : `${filled.from} Your edits in the meantime were kept.`,
-      }));
-      return filled;
-    } catch (error) {
-      if (latestFill !== own) return null;
-      throw error;
-    }
-  },
-  /** Cancels a pending `fill`. */
-  cancelFill: () => {
-    latestFill = undefined;
-  },
-  undo: () => {
-    draftStore.cancelFill();
-    store.setState(({ draft, before }) => ({ draft: before ?? draft, before: null, from: '' }));
-  },
-  /**
-   * Clears the form after a submission, unless it was edited since. Returns whether it was cleared.
-   */
-  submitted: (draft: Draft): boolean => {
-    if (store.getState().draft !== draft) return false;
-    // The next job probably uses the same runtime.
-    store.setState({ draft: { ...emptyDraft, runtime: draft.runtime }, before: null, from: '' });
-    draftStore.discardUnsubmitted();
-    return true;
-  },
-  restoreUnsubmitted: () => {
-    draftStore.cancelFill();
-    store.setState(({ draft, left }) => ({
-      draft: left ?? draft,
-      before: draft,
-      from: 'Restored from another tab.',
-      left: null,
-    }));
-  },
-  discardUnsubmitted: () => {
-    store.setState({ left: null });
-    localStorageIfAllowed()?.removeItem(unsubmittedKey);
-  },
-};
-
-/**
- * Fields that are preserved together, so that a chosen file is not read with a sample's input type,
- * nor Python as JavaScript.
- */
-const fieldGroups: readonly (readonly (keyof Draft)[])[] = [
-  Object.keys(emptyInput) as (keyof Draft)[],
-  ['runtime', 'code', 'modules', 'entryPath', 'files'],
-];
-
-/** `draft`, with the edits from `before` to `now` applied. */
-function withChanges(draft: Draft, before: Draft, now: Draft): Draft {
-  const isChanged = (key: keyof Draft) => now[key] !== before[key];
-  const keys = Object.keys(draft) as readonly (keyof Draft)[];
-  const preserved = keys.filter((key) =>
-    (fieldGroups.find((each) => each.includes(key)) ?? [key]).some(isChanged),
-  );
-  return { ...draft, ...Object.fromEntries(preserved.map((key) => [key, now[key]])) };
-}
-
-export const useDraft = (): DraftState => useStore(store);
-export const isPristine = (draft: Draft): boolean =>
-  draft.name === '' &&
-  draft.files.length === 0 &&
-  runtimes.every((runtime) => draft.code[runtime] === emptyDraft.code[runtime]) &&
-  isUntouched(draft);
+export const draftStore = new DraftStore();
+export const useDraft = (): DraftState => useStore(draftStore.states);

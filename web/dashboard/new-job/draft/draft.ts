@@ -85,6 +85,16 @@ export const emptyDraft: Draft = {
   hadNoCheckpoints: false,
 };
 
+/** Whether nothing has been entered. Choosing a runtime or an input type does not count. */
+export const isPristine = (draft: Draft): boolean =>
+  isSame({ ...draft, runtime: emptyDraft.runtime, kind: emptyDraft.kind }, emptyDraft);
+
+function isSame(a: unknown, b: unknown): boolean {
+  if (typeof a !== 'object' || typeof b !== 'object' || a === null || b === null) return a === b;
+  const keys = Object.keys({ ...a, ...b });
+  return keys.every((key) => isSame(Reflect.get(a, key), Reflect.get(b, key)));
+}
+
 export interface FieldError {
   /** Its label. */
   readonly field: string;

@@ -8,6 +8,7 @@ import { linesOf } from '../../../data/text/split-lines.ts';
 import type { DownloadedResults } from '../../../data/text/json/downloaded-results.ts';
 import { jsonMembers } from '../../../data/text/json/json-members.ts';
 import { parseJsonForPython } from '../../../data/text/json/python-json.ts';
+import { plural } from '../../../data/text/format.ts';
 import { findObjectId } from '../../formatting/object-names.ts';
 import { generatorError } from '../../sources/generator-code.ts';
 import { parseJsonField } from './parse-json-field.ts';
@@ -37,6 +38,12 @@ export const hasText = (kind: InputKind): kind is TextKind =>
 /** How a file or an object is split into items. */
 export type InputSplit = 'lines' | 'chunks';
 
+/** Describes an input's files without their contents. */
+export interface ChosenFiles {
+  readonly name: string;
+  readonly bytes: number;
+}
+
 export interface InputDraft extends TableDraft {
   readonly kind: InputKind;
   /** One text per input type, so that switching loses nothing. File inputs have none. */
@@ -44,7 +51,9 @@ export interface InputDraft extends TableDraft {
   readonly file: File | null;
   /** One item per file. */
   readonly itemFiles: readonly File[];
-  readonly download: (DownloadedResults & { readonly name: string }) | null;
+  readonly download: (DownloadedResults & { readonly file: File }) | null;
+  /** The inputs whose files have to be chosen again, as in a draft that came from a link. */
+  readonly missing: Readonly<Partial<Record<InputKind, ChosenFiles | undefined>>>;
   readonly split: InputSplit;
   /** As typed: the chunk size in KiB. */
   readonly chunkKiB: string;
@@ -68,6 +77,7 @@ export const emptyInput: InputDraft = {
   tableOptions: {},
   itemFiles: [],
   download: null,
+  missing: {},
   split: 'lines',
   chunkKiB: '64',
 };
@@ -98,7 +108,9 @@ export type ValidatedInputs =
       readonly table: Extract<Inputs, { table: unknown }>;
     };
 
-export function isBlank({ kind, text, file, tableFile, itemFiles, download }: InputDraft): boolean {
+export function isBlank(draft: InputDraft): boolean {
+  const { kind, text, file, tableFile, itemFiles, download, missing } = draft;
+  if (missing[kind] !== undefined) return false;
   if (kind === 'download') return download === null;
   if (kind === 'file') return file === null;
   if (kind === 'files') return itemFiles.length === 0;
@@ -107,9 +119,43 @@ export function isBlank({ kind, text, file, tableFile, itemFiles, download }: In
 /** True if the inputs of all types are blank. */
 export const isUntouched = (draft: InputDraft): boolean =>
   inputKinds.every((kind) => isBlank({ ...draft, kind }));
-/** Saved jobs and links do not include local files. */
-export const usesLocalFile = ({ kind, tableFile }: InputDraft): boolean =>
-  !hasText(kind) || (kind === 'table' && tableFile !== null);
+
+/** Undefined if there are none. */
+export function chosenFilesOf(
+  files: readonly Pick<File, 'name' | 'size'>[],
+): ChosenFiles | undefined {
+  const [first] = files;
+  if (first === undefined) return undefined;
+  const more = files.length === 1 ? '' : ` and ${plural(files.length - 1, 'more file')}`;
+  return { name: first.name + more, bytes: files.reduce((sum, { size }) => sum + size, 0) };
+}
+
+/** The local files of the shown input, whose contents saved jobs and links do not include. */
+export function localFilesOf(draft: InputDraft): ChosenFiles | undefined {
+  const { kind, file, tableFile, itemFiles, download, missing } = draft;
+  const files: Partial<Record<InputKind, readonly Pick<File, 'name' | 'size'>[]>> = {
+    table: tableFile ? [{ name: tableFile.name, size: tableFile.bytes.length }] : [],
+    files: itemFiles,
+    file: file ? [file] : [],
+    download: download ? [download.file] : [],
+  };
+  return missing[kind] ?? chosenFilesOf(files[kind] ?? []);
+}
+
+/** Applies an edit. An input that gets new files no longer waits for its missing ones. */
+export function withEdit<D extends InputDraft>(draft: D, edit: Partial<NoInfer<D>>): D {
+  const fields = { table: 'tableFile', files: 'itemFiles', file: 'file', download: 'download' };
+  const ended = Object.entries(fields).filter(
+    ([kind, field]) => kind in draft.missing && field in edit,
+  );
+  if (ended.length === 0) return { ...draft, ...edit };
+  const missing = { ...draft.missing };
+  for (const [kind] of ended) delete missing[kind as InputKind];
+  return { ...draft, missing, ...edit };
+}
+
+export const chooseAgain = ({ name }: ChosenFiles): string =>
+  `Choose ${name} again: the draft has the name, but not the contents.`;
 
 /** The input is missing or invalid. */
 export interface InvalidInput {
@@ -127,6 +173,8 @@ export function validateInput(
   runtime?: Runtime,
 ): ValidatedInputs | InvalidInput {
   const { kind, text, file, itemFiles } = draft;
+  const missing = draft.missing[kind];
+  if (missing !== undefined) return { message: chooseAgain(missing) };
   switch (kind) {
     case 'lines': {
       if (text.lines.trim() === '')
@@ -246,7 +294,7 @@ export function rangeOf(text: string): readonly [number, number] | null {
 
 /** The number of items; null if the input is missing, or has to be read first. */
 export function itemCount(draft: InputDraft): number | null {
-  if (draft.kind === 'table') {
+  if (draft.kind === 'table' && draft.missing.table === undefined) {
     // Avoids `validateInput`, which copies the file.
     const table = parsedTableOf(draft);
     return 'message' in table || table.questions.some(({ answered }) => !answered)

@@ -4,17 +4,15 @@ import type { PickedFile } from '../../components/choose-files.tsx';
 import { readFileBytes } from '../../sources/read-file-bytes.ts';
 import { isSystemPath } from './dropped-files.ts';
 import { inputFromDownload, inputIfDownload } from './results-file.ts';
+import { itemPaths } from '../draft/draft-files.ts';
 import type { InputDraft } from '../draft/input-draft.ts';
 
 /** Larger inputs should be one file, split into lines or chunks. */
 export const filesMax = 20_000;
 
-/** Where in a chosen folder each item's file was. */
-const paths = new WeakMap<File, string>();
-
 /** Adds the files that are new. If two have one name, the added ones are named by their paths. */
 function withFiles(earlier: readonly File[], picked: readonly PickedFile[]): File[] {
-  const keyOf = (file: File, path = paths.get(file) ?? file.name) =>
+  const keyOf = (file: File, path = itemPaths.get(file) ?? file.name) =>
     `${file.size} ${file.lastModified} ${path}`;
   const known = new Set(earlier.map((file) => keyOf(file)));
   const added = picked.filter(({ file, path }) => !known.has(keyOf(file, path)));
@@ -23,7 +21,7 @@ function withFiles(earlier: readonly File[], picked: readonly PickedFile[]): Fil
   const named = added.map(({ file, path }) => {
     const { type, lastModified } = file;
     const item = haveTwins ? new File([file], path, { type, lastModified }) : file;
-    paths.set(item, path);
+    itemPaths.set(item, path);
     return item;
   });
   return [...earlier, ...named];
@@ -37,7 +35,7 @@ const isTable = ({ file }: PickedFile) => /\.(?:csv|tsv|tab|xlsx|xlsm|xls)$/i.te
  * @throws Error with a user-facing message
  */
 export async function inputFromFiles(
-  { kind, itemFiles }: InputDraft,
+  { kind, itemFiles, missing, tableOptions }: InputDraft,
   picked: readonly PickedFile[],
 ): Promise<Partial<InputDraft>> {
   const files = picked.filter(({ file }) => !isSystemPath(file.name));
@@ -56,9 +54,8 @@ export async function inputFromFiles(
   const { name } = first.file;
   const part = await tablePartOf(first.file);
   if ('message' in part) throw new Error(`${name}: ${part.message}`);
-  return {
-    kind: 'table',
-    tableFile: { name, bytes: await readFileBytes(new File([part], name)) },
-    tableOptions: {},
-  };
+  const bytes = await readFileBytes(new File([part], name));
+  // The choices in a saved job apply only to the file that they were made for.
+  const isAwaited = missing.table?.name === name && missing.table.bytes === bytes.length;
+  return { kind: 'table', tableFile: { name, bytes }, tableOptions: isAwaited ? tableOptions : {} };
 }

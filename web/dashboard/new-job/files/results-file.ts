@@ -14,9 +14,9 @@ const downloadMiBMax = 256;
 const headBytes = 256;
 
 const asInput = (
-  name: string,
+  file: File,
   read: DownloadedResults | undefined,
-): Partial<InputDraft> | undefined => read && { kind: 'download', download: { name, ...read } };
+): Partial<InputDraft> | undefined => read && { kind: 'download', download: { file, ...read } };
 
 async function textOf(file: File): Promise<string> {
   if (file.size > downloadMiBMax * 2 ** 20)
@@ -28,7 +28,7 @@ async function textOf(file: File): Promise<string> {
 
 /** Reads a file that the user has said is a download. @throws Error with a user-facing message */
 export const inputFromDownload = async (file: File): Promise<Partial<InputDraft>> =>
-  asInput(file.name, readDownload(await textOf(file), file.name))!;
+  asInput(file, readDownload(await textOf(file), file.name))!;
 
 /**
  * Reads the file as input if it is a JSON download, and otherwise returns undefined. NDJSON is not
@@ -37,7 +37,7 @@ export const inputFromDownload = async (file: File): Promise<Partial<InputDraft>
  */
 export async function inputIfDownload(file: File): Promise<Partial<InputDraft> | undefined> {
   const head = new TextDecoder().decode(await readFileBytes(file, 0, headBytes));
-  return mayBeDownload(head) ? asInput(file.name, readJsonDownload(await textOf(file))) : undefined;
+  return mayBeDownload(head) ? asInput(file, readJsonDownload(await textOf(file))) : undefined;
 }
 
 /**
@@ -45,4 +45,6 @@ export async function inputIfDownload(file: File): Promise<Partial<InputDraft> |
  * @throws Error with a user-facing message
  */
 export const inputIfPasted = (text: string): Partial<InputDraft> | undefined =>
-  mayBeDownload(text) ? asInput('the pasted text', readJsonDownload(text)) : undefined;
+  mayBeDownload(text)
+    ? asInput(new File([text], 'the pasted text'), readJsonDownload(text))
+    : undefined;

@@ -10,7 +10,7 @@ import {
   draftToText,
   linkCharactersMax,
 } from '../draft/draft-serialization.ts';
-import { usesLocalFile } from '../draft/input-draft.ts';
+import { localFilesOf, withEdit } from '../draft/input-draft.ts';
 import { inputIfDownload } from '../files/results-file.ts';
 import type { FormMessage } from './use-draft-editing.ts';
 
@@ -37,7 +37,7 @@ export function DraftActions({
             draft: draftFromText(textIn(await readFileBytes(file))),
             from: `Opened from ${file.name}.`,
           }
-        : { draft: { ...draft, ...input }, from: `The results in ${file.name} are the input.` };
+        : { draft: withEdit(draft, input), from: `The results in ${file.name} are the input.` };
     });
   };
   const link = async () => {
@@ -54,7 +54,7 @@ export function DraftActions({
         onMessage({
           tone: 'tide',
           message:
-            usesLocalFile(draft) || activeFilesOf(draft).some(({ from }) => from instanceof File)
+            localFilesOf(draft) || activeFilesOf(draft).some(({ from }) => from instanceof File)
               ? 'Link copied. It contains the code but not your files: recipients choose their own.'
               : 'Link copied. It contains the code and the input, and no server sees them.',
         }),

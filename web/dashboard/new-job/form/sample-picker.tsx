@@ -7,11 +7,9 @@ import { templates } from '../../samples/templates.ts';
 /** Offers minimal templates, and complete samples on real data. */
 export function SamplePicker({
   pristine,
-  disabled,
   onFill,
 }: {
   pristine: boolean;
-  disabled: boolean;
   onFill: (sample: Sample) => void;
 }) {
   // Closes when a sample is picked, but never while the user is typing.
@@ -25,7 +23,6 @@ export function SamplePicker({
             key={sample.id}
             type="button"
             className="chip"
-            disabled={disabled}
             title={sample.about}
             onClick={() => {
               setOpen(false);

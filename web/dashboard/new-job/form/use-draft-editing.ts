@@ -1,6 +1,7 @@
 // Changes the draft from edits, files, samples and the URL, and holds the form's messages.
 import { markedLike } from '../../../kernel/lib/identity/private-link.ts';
 import { useEffect, useState } from 'react';
+import { publicNetwork } from '../../../kernel/lib/identity/network-key-derivation.ts';
 import type { PickedFile } from '../../components/choose-files.tsx';
 import type { Sample } from '../../samples/sample.ts';
 import { userMessageOf, useDeps } from '../../shell/deps.ts';
@@ -17,25 +18,34 @@ export interface FormMessage {
   readonly message: string;
 }
 
-export function useDraftEditing() {
-  const { lull, snapshots } = useDeps();
+/** Chat and mail programs take the punctuation after a link for a part of it. */
+const wordIn = (text: string | null | undefined) => text?.replace(/[^\w-].*/s, '') ?? null;
+
+/** `key` identifies the draft in the form. */
+export function useDraftEditing(key: string) {
+  const { lull, snapshots, profile } = useDeps();
+  const start = () => draftStore.start(profile.network?.network ?? publicNetwork);
   const [errors, setErrors] = useState<readonly FieldError[]>([]);
   const [message, setMessage] = useState<FormMessage | null>(null);
 
   const change = (part: Partial<Draft>) => {
-    draftStore.change(part);
+    draftStore.change(part, key);
     setErrors([]);
   };
-  const fill = async (load: () => Promise<{ draft: Draft; from: string; message?: string }>) => {
+  const switchDraft = async (command: () => unknown) => {
     setMessage(null);
     setErrors([]);
     try {
-      const filled = await draftStore.fill(load);
-      if (filled?.message) setMessage({ tone: 'dusk', message: filled.message });
+      await command();
     } catch (error) {
       setMessage({ tone: 'coral', message: userMessageOf(error) });
     }
   };
+  const fill = (load: () => Promise<{ draft: Draft; from: string; message?: string }>) =>
+    switchDraft(async () => {
+      const filled = await draftStore.fill(load);
+      if (filled?.message) setMessage({ tone: 'dusk', message: filled.message });
+    });
   const addFiles = async (chosen: Promise<readonly PickedFile[]>) => {
     setMessage(null);
     try {
@@ -52,17 +62,17 @@ export function useDraftEditing() {
   const fillSample = (sample: Sample) =>
     fill(async () => ({ draft: await draftOfSample(sample), from: `Filled in: ${sample.name}.` }));
   const fillFromAddress = ({ searchParams: params, hash }: URL) => {
-    const sample = sampleById(params.get('sample'));
-    const job = params.get('from');
-    const results = params.get('results');
-    const fragment = /^#job=([\w-]+)$/.exec(hash)?.[1];
+    const sample = sampleById(wordIn(params.get('sample')));
+    const job = wordIn(params.get('from'));
+    const results = wordIn(params.get('results'));
+    const fragment = wordIn(/^#job=(.*)/.exec(hash)?.[1]);
     if (sample !== undefined) void fillSample(sample);
     else if (job !== null)
       void fill(async () => {
         await lull.ready;
         const old = await lull.find(job);
         const summary = await waitForJobSummary(snapshots, job);
-        const failed = params.has('failed');
+        const failed = [...params.keys()].map(wordIn).includes('failed');
         const { draft: cloned, message: text } = await draftOfJob(old, summary, failed);
         return {
           draft: cloned,
@@ -75,14 +85,15 @@ export function useDraftEditing() {
     else if (results !== null)
       void fill(async () => {
         const { id, name } = await lull.find(results);
-        // The user may have written the next step's code already.
+        // The user may have written the next step's code already, so this copies their draft.
+        await start();
         const { draft } = draftStore.current();
         return {
           draft: { ...draft, kind: 'results', text: { ...draft.text, results: id } },
           from: `The results of ${name} are the input. Write the code for one of them.`,
         };
       });
-    else if (fragment !== undefined)
+    else if (fragment !== null)
       void fill(async () => ({
         draft: await draftFromFragment(fragment),
         from: 'This job came from a link. Read its code before you run it: nothing has run yet.',
@@ -94,6 +105,7 @@ export function useDraftEditing() {
   // Remembered, because in development the effect runs again after it has cleared the URL.
   const [openedAt] = useState(() => new URL(location.href));
   useEffect(() => {
+    void start();
     fillFromAddress(openedAt);
     // Opening a job link while on this page changes only the hash.
     const onHashChange = () => fillFromAddress(new URL(location.href));
@@ -106,5 +118,15 @@ export function useDraftEditing() {
     // oxlint-disable-next-line react/exhaustive-deps -- its dependencies never change
   }, []);
 
-  return { errors, setErrors, message, setMessage, change, fill, fillSample, addFiles };
+  return {
+    errors,
+    setErrors,
+    message,
+    setMessage,
+    change,
+    switchDraft,
+    fill,
+    fillSample,
+    addFiles,
+  };
 }

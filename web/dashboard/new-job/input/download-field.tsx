@@ -21,7 +21,7 @@ export function DownloadField({
         <span aria-live="polite">
           {download === null
             ? 'or drop one here'
-            : `${plural(download.results.length, 'result')} in ${download.name}`}
+            : `${plural(download.results.length, 'result')} in ${download.file.name}`}
         </span>
       </div>
       {download === null ? null : (

@@ -1,13 +1,14 @@
 import { useId, useState, type DragEvent } from 'react';
 import { userMessageOf } from '../../shell/deps.ts';
 import { bytes, plural } from '../../../data/text/format.ts';
-import type { PickedFile } from '../../components/choose-files.tsx';
+import { onChosen, type PickedFile } from '../../components/choose-files.tsx';
 import { droppedFiles } from '../files/dropped-files.ts';
 import { inputIfPasted } from '../files/results-file.ts';
 import { DownloadField } from './download-field.tsx';
 import { EarlierInput } from './earlier-input.tsx';
 import { InputFilesField } from './input-files-field.tsx';
 import {
+  chooseAgain,
   inputKinds,
   isEarlierKind,
   itemCount,
@@ -104,6 +105,8 @@ export function InputField({
   useLastParsedTable();
   const items = itemCount(draft);
   const [readError, setReadError] = useState('');
+  const missing = draft.missing[kind];
+  const problem = error ?? (readError || (missing && chooseAgain(missing)));
   const take = async (picked: readonly PickedFile[] | Promise<readonly PickedFile[]>) => {
     setReadError('');
     try {
@@ -189,7 +192,7 @@ export function InputField({
             {...(draft.split === 'lines' && {
               accept: 'text/*,.txt,.csv,.tsv,.jsonl,.ndjson,.log,.md',
             })}
-            onChange={(event) => onChange({ file: event.target.files?.[0] ?? null })}
+            onChange={onChosen(([picked]) => onChange({ file: picked!.file }))}
           />
           <span>
             {draft.file === null
@@ -240,12 +243,8 @@ export function InputField({
           kB
         </div>
       ) : null}
-      <span
-        id={`${id}-hint`}
-        className={error === undefined && readError === '' ? 'hint' : 'hint wrong'}
-      >
-        {error ??
-          (readError || undefined) ??
+      <span id={`${id}-hint`} className={problem === undefined ? 'hint' : 'hint wrong'}>
+        {problem ??
           `${(kind === 'file' || kind === 'object') && draft.split === 'chunks' ? chunksHint : kinds[kind].hint}${items === null ? '' : ` That is ${plural(items, 'item')}.`}`}
       </span>
     </div>

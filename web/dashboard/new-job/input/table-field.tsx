@@ -6,8 +6,9 @@ import type { ReportedQuestion } from '../../../data/text/table/read-table.ts';
 import { bytes, plural } from '../../../data/text/format.ts';
 import { onChosen, type PickedFile } from '../../components/choose-files.tsx';
 import type { ControlProps } from './input-files-field.tsx';
-import { isBlank, type InputDraft } from '../draft/input-draft.ts';
+import { isBlank, localFilesOf, type InputDraft } from '../draft/input-draft.ts';
 import { TablePreview } from './table-preview.tsx';
+import { optionsAfterEdit } from '../draft/table-edit.ts';
 import { stillParsing, useTable } from '../draft/parse-table.ts';
 
 const accepted = '.csv,.tsv,.tab,.txt,.xlsx,.xlsm,text/csv,text/tab-separated-values,text/plain';
@@ -31,9 +32,10 @@ export function TableField({
   onChange: (change: Partial<InputDraft>) => void;
   onPick: (picked: readonly PickedFile[]) => void;
 }) {
-  const { tableFile, text, tableOptions } = draft;
+  const { text, tableOptions } = draft;
+  const file = localFilesOf(draft);
   const read = useTable(draft);
-  const table = isBlank(draft) ? null : read;
+  const table = isBlank(draft) || draft.missing.table !== undefined ? null : read;
   const questions = table === null ? [] : questionsOf(table);
   const open = questions.find(({ answered }) => !answered);
   const isWrong = control['aria-invalid'];
@@ -48,7 +50,7 @@ export function TableField({
     onChange({ tableOptions: 'sheet' in option ? option : { ...tableOptions, ...option } });
   return (
     <div className="table-field">
-      {tableFile === null ? (
+      {file === undefined ? (
         <>
           <textarea
             {...named}
@@ -58,7 +60,12 @@ export function TableField({
             placeholder={placeholder}
             spellCheck={false}
             wrap="off"
-            onChange={(event) => onChange({ text: { ...text, table: event.target.value } })}
+            onChange={({ target: { value } }) =>
+              onChange({
+                text: { ...text, table: value },
+                tableOptions: optionsAfterEdit(text.table, value, tableOptions),
+              })
+            }
           />
           <div className="drop">
             <input type="file" aria-label="Table file" accept={accepted} onChange={take} />
@@ -68,7 +75,7 @@ export function TableField({
       ) : (
         <div className="table-file">
           <span>
-            <b>{tableFile.name}</b> <span className="mute">{bytes(tableFile.bytes.length)}</span>
+            <b>{file.name}</b> <span className="mute">{bytes(file.bytes)}</span>
           </span>
           <span className="actions">
             <input {...named} type="file" accept={accepted} onChange={take} />
