@@ -65,6 +65,7 @@ export const since = {
   localSettings: 24,
   fileDates: 24,
   thirdVotingRules: 25,
+  drafts: 26,
 } as const;
 
 /** Longer than one segment. */

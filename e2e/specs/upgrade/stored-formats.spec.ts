@@ -6,6 +6,7 @@ import type { Page } from '@playwright/test';
 import { restoreBrowser, type BrowserDump } from '../../formats/browser-dump.ts';
 import { fileText, formats, loadDump, readJob, since, type Dump } from '../../formats/dumps.ts';
 import { clockAt, openedAt } from '../../formats/shifted-clock.ts';
+import { expectDraft } from '../../formats/stored-draft.ts';
 import { callApp } from '../../harness/app-load.ts';
 import { collectJobResults, expect, expectDoubles, openCluster } from '../../harness/cluster.ts';
 import { getText } from '../../harness/objects.ts';
@@ -104,6 +105,8 @@ for (const format of formats.keys()) {
         expect((await page.evaluate((of) => globalThis.lull.usage({ of }), id)).total.calls).toBe(
           calls,
         );
+
+      if (format >= since.drafts) await expectDraft(page);
 
       if (isDue(format, changedCheckpoints))
         await test.step('items resume from their checkpoints', async () => {
