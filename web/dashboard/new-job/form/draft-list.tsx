@@ -1,5 +1,4 @@
 import { useState } from 'react';
-import { descriptorOf } from '../../../client/api/runtimes.ts';
 import { plural } from '../../../data/text/format.ts';
 import { ConfirmDialog } from '../../components/confirm-dialog.tsx';
 import { formatDateTime } from '../../formatting/date-time.ts';
@@ -39,10 +38,7 @@ export function DraftList({
                 title={titleOf(each)}
                 onClick={() => void onSwitch(() => draftStore.switchTo(each.id))}
               >
-                <b>{titleOf(each)}</b>{' '}
-                <span>
-                  {descriptorOf(each.runtime).label} · {statusOf(each)}
-                </span>
+                <b>{titleOf(each)}</b> <span>{statusOf(each)}</span>
               </button>
             </li>
           ))}

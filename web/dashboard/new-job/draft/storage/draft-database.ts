@@ -1,6 +1,5 @@
 // The profile's drafts in IndexedDB. Every function rejects if the browser refuses or is full.
 import { openDB, type DBSchema, type IDBPDatabase, type IDBPTransaction } from 'idb';
-import type { Runtime } from '../../../../client/api/runtimes.ts';
 import type { PackedDraft } from './packed-draft.ts';
 
 /** What the list of drafts needs. */
@@ -11,7 +10,6 @@ export interface DraftHead {
   /** The id of the network in which the draft was last edited. */
   readonly network: string;
   readonly name: string;
-  readonly runtime: Runtime;
   readonly createdAt: number;
   readonly editedAt: number;
   /** False for a blank form or an untouched sample, which is stored only to survive a reload. */

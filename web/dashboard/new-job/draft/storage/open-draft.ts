@@ -63,7 +63,6 @@ export class OpenDraft {
       revision: '',
       network: owner.network,
       name: draft.name,
-      runtime: draft.runtime,
       createdAt: now,
       editedAt: now,
       hasWork: false,
@@ -111,9 +110,13 @@ export class OpenDraft {
 
   edit(part: Partial<Draft>): Promise<void> {
     this.draft = withEdit(this.draft, part);
-    const { name, runtime } = this.draft;
-    const [{ network }, hasWork] = [this.owner, !isPristine(this.draft)];
-    this.head = { ...this.head, network, name, runtime, hasWork, editedAt: Date.now() };
+    this.head = {
+      ...this.head,
+      network: this.owner.network,
+      name: this.draft.name,
+      hasWork: !isPristine(this.draft),
+      editedAt: Date.now(),
+    };
     return this.save();
   }
 
