@@ -67,7 +67,7 @@ test(
     await page.getByText('Code and upgrades').click();
     await writeCode(page, 'export const onCall = ;');
     await page.getByRole('button', { name: 'Upgrade' }).click();
-    await expect(page.getByRole('alert')).toContainText('SyntaxError');
+    await expect(page.getByRole('alert')).toContainText('Line 1, column 23: Unexpected token');
     await writeCode(
       page,
       'export const onCall = (drink, votes) => votes[drink] + " for " + drink;',
