@@ -44,6 +44,7 @@ from lull_worker.diagnostics.process_traits import (
     repeat_early_lookups,
     watch_process,
 )
+from lull_worker.durations import forget_readings, measure_durations
 from lull_worker.effect_recorder import (
     LOOKUPS,
     EffectLogger,
@@ -65,7 +66,6 @@ from lull_worker.missing_features import (
 from lull_worker.notices import differences, log_once
 from lull_worker.numerics.adaptation import adapt_numpy
 from lull_worker.numerics.overflow_reports import OverflowReports
-from lull_worker.own_durations import forget_readings, measure_own_durations
 from lull_worker.placeholders import (
     PLACEHOLDER_CLASSES,
     DonorLoader,
@@ -85,7 +85,7 @@ from lull_worker.withheld_libraries import withhold_libraries
 __all__ = ["REVISION", "Worker", "call_runner", "load", "record_effects", "run_blocking"]
 __all__ += ["import_filters", "import_numpy", "pickle_results", "refuse_programs"]
 __all__ += ["skip_items", "take_contexts", "track_draws", "track_uses"]
-__all__ += ["job_args_of", "measure_own_durations", "read_time_zone"]
+__all__ += ["job_args_of", "measure_durations", "read_time_zone"]
 __all__ += ["keep_generators", "match_local_generators"]
 
 _UNKNOWN_NUMPY_NOTICE = (

@@ -1,5 +1,6 @@
 """Ordinary functions pass a check by two donors. One runs cold, and the other after it, warm."""
 
+import math
 import zipfile
 
 import pytest
@@ -35,6 +36,16 @@ ORDINARY = """
     def timed_by_helper(n):
         now = lambda: time.time_ns()
         return [-now() + sum(range(100_000)) + now() for _ in range(4)]
+    def timed_by_library(n):
+        library = {"time": time}
+        source = "def measure(): t = time.time(); sum(range(100_000)); return time.time() - t"
+        exec(compile(source, "/lib/python3/site-packages/stopwatch.py", "exec"), library)
+        return [library["measure"]() for _ in range(4)]
+"""
+VALIDATION = """
+    def validate(n):
+        from sklearn import dummy, model_selection
+        return model_selection.cross_validate(dummy.DummyRegressor(), [[0]] * 4, range(4), cv=2)
 """
 
 
@@ -58,8 +69,17 @@ def test_exceptions_and_the_dates_of_files_pass(open_gateway, script, tmp_path):
         assert zipped.read("out/7.txt") == b"7"
 
 
-@pytest.mark.parametrize("name", ["timed", "timed_by_dates", "timed_by_helper"])
+@pytest.mark.parametrize("name", ["timed", "timed_by_dates", "timed_by_helper", "timed_by_library"])
 def test_a_measured_duration_is_refused_and_not_falsified(open_gateway, script, name):
     main = script(ORDINARY)
     with pool(redundancy=2) as map, pytest.raises(lull.ItemError, match=r"duration.*redundancy=1"):
         map(getattr(main, name), [0])
+
+
+@pytest.mark.soak_only
+def test_scikit_learn_passes_without_made_up_timings(scientific_gateway, script):
+    main = script(VALIDATION)
+    with pool(redundancy=2) as map:
+        [result] = map(main.validate, [0])
+    assert list(result["test_score"]) == [-16, -16]
+    assert all(math.isnan(one) for one in [*result["fit_time"], *result["score_time"]])

@@ -13,7 +13,7 @@ from importlib.util import find_spec
 from time import monotonic
 
 from _pyodide._importhook import jsfinder
-from lull_worker import SAFE_INTEGER_MAX, File, UnsupportedValue, Worker, add_error_notes, format_traceback, import_numpy, is_out_of_memory, job_args_of, measure_own_durations, read_time_zone, run_blocking
+from lull_worker import SAFE_INTEGER_MAX, File, UnsupportedValue, Worker, add_error_notes, format_traceback, import_numpy, is_out_of_memory, job_args_of, measure_durations, read_time_zone, run_blocking
 from pyodide import webloop
 from pyodide.ffi import JsBigInt, JsProxy, jsnull, to_js
 from pyodide.webloop import WebLoop
@@ -349,7 +349,7 @@ def open_job(source, functions, version, checked, votes, seeded, secret_seed, ep
         if checked:
             report_sleeps()
         if votes >= 3:
-            measure_own_durations(outside.announceReading)
+            measure_durations(outside.announceReading)
         exec(compile(source, FILE, "exec", dont_inherit=True), module.__dict__)
         entry = getattr(module, "run", None) or getattr(module, "reduce", None)
         if not callable(entry):

@@ -232,7 +232,8 @@ async function programIn(
     suspend: (ms: number) =>
       switcher?.blockOn(ms > 0 ? new Promise((wake) => setTimeout(wake, ms)) : undefined),
     slept: (seconds: number) => environment.slept(seconds),
-    announceReading: (isFirst: boolean) => environment.announceReading(isFirst),
+    announceReading: (reader: string, isFirst: boolean) =>
+      environment.announceReading(reader, isFirst),
     fileJournal: () => new FileJournal(python),
     windowsPaths: (drive: string) => new WindowsPaths(python, drive),
     encode: encodePlain,

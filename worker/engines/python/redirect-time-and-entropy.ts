@@ -23,9 +23,9 @@ export class Environment {
   #item: Item | undefined;
   #clock: ItemClock | undefined;
   #lastMs = 0;
-  #announced: 'first' | 'later' | undefined;
-  /** How far the user's first reading in this call was ahead of `context.elapsed()`. */
-  #ownOffsetMs = 0;
+  #announced: { readonly reader: string; readonly isFirst: boolean } | undefined;
+  /** How far each reader's first reading in this call was ahead of `context.elapsed()`. */
+  readonly #offsetsMs = new Map<string, number>();
   /** The same in every worker of a job, so that all of them load the same module. */
   readonly #loadRandom: () => number;
 
@@ -63,9 +63,9 @@ export class Environment {
     this.#clock?.sleep(BigInt(Math.round(seconds * 1e9)));
   }
 
-  /** The user's own code is about to read the clock of a checked job: see own_durations.py. */
-  announceReading(isFirst: boolean): void {
-    this.#announced = isFirst ? 'first' : 'later';
+  /** The user's code or a library is about to read the clock of a checked job: see durations.py. */
+  announceReading(reader: string, isFirst: boolean): void {
+    this.#announced = { reader, isFirst };
   }
 
   random(): number {
@@ -95,9 +95,10 @@ export class Environment {
   #readVirtualClock(): number {
     const announced = this.#announced;
     this.#announced = undefined;
-    if (announced === 'later') return this.#ownOffsetMs + this.context.elapsed();
+    if (announced?.isFirst === false)
+      return this.#offsetsMs.get(announced.reader)! + this.context.elapsed();
     const now = Number((this.#clock ??= this.#newClock()).read('wall')) / 1e6;
-    if (announced === 'first') this.#ownOffsetMs = now - this.context.elapsed();
+    if (announced) this.#offsetsMs.set(announced.reader, now - this.context.elapsed());
     return now;
   }
 }
