@@ -312,6 +312,19 @@ test('opened modules stay files that can be edited, are linked to run, and are c
   });
 });
 
+test('a saved job that is dropped on the code is opened, and other JSON is shared', async () => {
+  const { page } = await openForm('Dropped');
+  const drop = async (file: File) =>
+    fireEvent.drop(await page.field('Name'), {
+      dataTransfer: { types: ['Files'], items: [], files: [file] },
+    });
+  const saved = await page.download('Save as file');
+  await drop(new File(['[1]'], 'rates.json'));
+  await page.shows('Every item can read rates.json');
+  await drop(new File([saved], 'renamed.json'));
+  await page.shows('Opened from renamed.json');
+});
+
 test('a workbook asks for its sheet, and shows typed cells and notes', async () => {
   const { page } = await openForm('Workbook');
   const workbook = readFileSync(`${import.meta.dirname}/../../data/text/testing/samples.xlsx`);

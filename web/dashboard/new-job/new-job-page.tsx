@@ -35,7 +35,7 @@ export function NewJobPage() {
   const held = useDraft();
   const { draft } = held;
   const editing = useDraftEditing(held.key);
-  const { message, setMessage, switchDraft, fill, fillSample, addFiles } = editing;
+  const { message, setMessage, switchDraft, fillSample, addFiles } = editing;
   return (
     <>
       <div className="page-head">
@@ -45,7 +45,6 @@ export function NewJobPage() {
         </div>
         <DraftActions
           draft={draft}
-          onDraft={(load) => void fill(load)}
           onFiles={(files) => void addFiles(Promise.resolve(files))}
           onMessage={setMessage}
         />

@@ -1,45 +1,21 @@
-import { textIn } from '../../../data/text/split-lines.ts';
 import { ChooseFiles, type PickedFile } from '../../components/choose-files.tsx';
 import { save } from '../../downloads/save-blob.ts';
 import { fileNameOf } from '../../downloads/serialize-results.ts';
-import { readFileBytes } from '../../sources/read-file-bytes.ts';
 import { activeFilesOf, type Draft } from '../draft/draft.ts';
-import {
-  draftFromText,
-  draftToFragment,
-  draftToText,
-  linkCharactersMax,
-} from '../draft/draft-serialization.ts';
-import { localFilesOf, withEdit } from '../draft/input-draft.ts';
-import { inputIfDownload } from '../files/results-file.ts';
+import { draftToFragment, draftToText, linkCharactersMax } from '../draft/draft-serialization.ts';
+import { localFilesOf } from '../draft/input-draft.ts';
 import type { FormMessage } from './use-draft-editing.ts';
 
 /** Buttons that open files into the form, and export the form as a file or a link. */
 export function DraftActions({
   draft,
-  onDraft,
   onFiles,
   onMessage,
 }: {
   draft: Draft;
-  onDraft: (load: () => Promise<{ draft: Draft; from: string }>) => void;
-  /** Called for files other than a saved job. */
   onFiles: (files: readonly PickedFile[]) => void;
   onMessage: (message: FormMessage) => void;
 }) {
-  const open = (files: readonly PickedFile[]) => {
-    const { file } = files[0]!;
-    if (files.length > 1 || !/\.json$/i.test(file.name)) return onFiles(files);
-    onDraft(async () => {
-      const input = await inputIfDownload(file);
-      return input === undefined
-        ? {
-            draft: draftFromText(textIn(await readFileBytes(file))),
-            from: `Opened from ${file.name}.`,
-          }
-        : { draft: withEdit(draft, input), from: `The results in ${file.name} are the input.` };
-    });
-  };
   const link = async () => {
     const fragment = await draftToFragment(draft);
     if (fragment.length > linkCharactersMax) {
@@ -67,7 +43,7 @@ export function DraftActions({
   };
   return (
     <div className="actions" role="group" aria-label="Draft actions">
-      <ChooseFiles words="Open files" label="Code, a program or a saved job" onFiles={open} />
+      <ChooseFiles words="Open files" label="Code, a program or a saved job" onFiles={onFiles} />
       <button
         type="button"
         className="btn ghost small"

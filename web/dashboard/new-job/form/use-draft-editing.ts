@@ -8,10 +8,12 @@ import { userMessageOf, useDeps } from '../../shell/deps.ts';
 import type { Draft, FieldError } from '../draft/draft.ts';
 import { draftFromFragment } from '../draft/draft-serialization.ts';
 import { draftStore } from '../draft/draft-store.ts';
+import { withEdit } from '../draft/input-draft.ts';
 import { waitForJobSummary } from '../draft/wait-for-job-summary.ts';
 import { draftOfJob, draftOfSample } from '../draft/prefill.ts';
 import { sampleById } from './sample-picker.tsx';
 import { importFiles } from '../files/import-files.ts';
+import { draftIfSaved } from '../files/saved-job.ts';
 
 export interface FormMessage {
   readonly tone: 'coral' | 'dusk' | 'tide';
@@ -49,10 +51,14 @@ export function useDraftEditing(key: string) {
   const addFiles = async (chosen: Promise<readonly PickedFile[]>) => {
     setMessage(null);
     try {
-      const { change: taken, message: text } = await importFiles(
-        draftStore.current().draft,
-        await chosen,
-      );
+      const files = await chosen;
+      const { draft } = draftStore.current();
+      const saved = await draftIfSaved(draft, files);
+      if (saved !== undefined) return await fill(async () => saved);
+      const { change: taken, message: text } = await importFiles(draft, files);
+      // The editor's undo cannot bring back a tab, so other code opens beside a draft with tabs.
+      if (draft.modules.length > 0 && (taken.entryPath ?? draft.entryPath) !== draft.entryPath)
+        return await fill(async () => ({ draft: withEdit(draft, taken), from: text }));
       change(taken);
       if (text !== '') setMessage({ tone: 'tide', message: text });
     } catch (error) {
@@ -125,7 +131,6 @@ export function useDraftEditing(key: string) {
     setMessage,
     change,
     switchDraft,
-    fill,
     fillSample,
     addFiles,
   };
