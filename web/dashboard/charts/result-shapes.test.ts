@@ -48,6 +48,20 @@ describe('charts of a reduced value', () => {
     });
   });
 
+  it('lists every field that it does not draw', () => {
+    const undrawn = { ok: true, none: null, best: { at: [1, 2] }, seeds: [1, 2], big: 2n ** 70n };
+    const numbers = Array.from({ length: 12 }, (_, i) => [`n${i}`, i === 0 ? Number.NaN : i]);
+    const map = { x: [1], y: [2], values: [[3]], note: 'rough' };
+    expect(
+      reducedSummaryOf({ words: [['and', 2]], ...undrawn, ...Object.fromEntries(numbers), map }),
+    ).toMatchObject({
+      figures: numbers,
+      others: [...Object.entries(undrawn), ['map note', 'rough']],
+    });
+    const lines = { x: [1, 2], series: [{ y: [1, 2] }, { y: [1] }] };
+    expect(reducedSummaryOf({ map, lines })?.others.at(-1)).toEqual(['lines', lines]);
+  });
+
   it.each([
     [null],
     [7],
@@ -72,7 +86,7 @@ describe('a drawing and a table of a reduced value', () => {
     expect(reducedSummaryOf(text)).toMatchObject({ drawings: [{ title: '', svg: text }] });
     expect(reducedSummaryOf({ theTree: text, note: 'a<svg' })).toMatchObject({
       drawings: [{ title: 'the tree', svg: text }],
-      texts: [['note', 'a<svg']],
+      others: [['note', 'a<svg']],
     });
   });
 

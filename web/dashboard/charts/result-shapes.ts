@@ -62,8 +62,8 @@ export interface ReducedSummary {
   readonly images: readonly Bitmap[];
   /** Numbers shown beside the charts. Keys become labels: 'totalWords' -> 'total words'. */
   readonly figures: readonly Pair[];
-  /** Strings shown beside the charts. */
-  readonly texts: readonly (readonly [label: string, text: string])[];
+  /** Every other field, including those that a drawn part has beyond its shape. */
+  readonly others: readonly (readonly [label: string, value: unknown])[];
 }
 export interface TileShape {
   readonly x: number;
@@ -108,62 +108,61 @@ const spaced = (key: string) =>
  * The drawable parts of a reduced value, or null if there are none. SVG text becomes a drawing, a
  * list of objects a table, and pairs or an object of numbers a bar chart. `{ x, y, values }` is a
  * heat map, `{ x, series: [{ name, y, low, high }] }` a line chart with bands, and
- * `{ width, height, rgba }` an image. An object may contain any of these, plus plain numbers and
- * strings.
+ * `{ width, height, rgba }` an image. An object may contain any of these, and any other fields.
  */
 export function reducedSummaryOf(reduced: unknown): ReducedSummary | null {
-  const whole = pairsOf(reduced);
-  if (whole !== null) return { ...noSummary, charts: [chartOf('', whole)] };
-  const itself = [drawingOf, tableOf, heatMapOf, lineChartOf, bitmapOf].some(
-    (shapeOf) => shapeOf(reduced) !== null,
-  );
-  if (!itself && fieldsOf(reduced) === null) return null;
-  const parts = itself
-    ? [['', reduced] as const]
-    : Object.entries(reduced as object).map(([key, value]) => [spaced(key), value] as const);
-  const all = <T>(shapeOf: (value: unknown, title: string) => T | null, max = 4) =>
-    parts
-      .map(([title, value]) => shapeOf(value, title))
-      .filter((shape) => shape !== null)
-      .slice(0, max);
-  const summary: Omit<ReducedSummary, 'figures' | 'texts'> = {
-    drawings: all(drawingOf),
-    tables: all(tableOf),
-    heatmaps: all(heatMapOf),
-    lines: all(lineChartOf),
-    images: all(bitmapOf),
-    charts: all((value, title) => {
-      const pairs = pairsOf(value);
-      return pairs === null ? null : chartOf(title, pairs);
-    }),
+  const summary: GrowingSummary = {
+    drawings: [],
+    tables: [],
+    charts: [],
+    heatmaps: [],
+    lines: [],
+    images: [],
+    figures: [],
+    others: [],
   };
-  if (Object.values(summary).every((drawn) => drawn.length === 0)) return null;
-  return {
-    ...summary,
-    figures: all(
-      (value, title) =>
-        typeof value === 'number' && Number.isFinite(value) ? ([title, value] as const) : null,
-      8,
-    ),
-    texts: all((value, title) =>
-      typeof value === 'string' && drawingOf(value) === null ? ([title, value] as const) : null,
-    ),
-  };
+  if (draw(summary, '', reduced)) return summary;
+  let drawn = 0;
+  for (const [key, value] of Object.entries(fieldsOf(reduced) ?? {})) {
+    if (drawn < drawnMax && draw(summary, spaced(key), value)) drawn++;
+    else list(summary, spaced(key), value);
+  }
+  return drawn > 0 ? summary : null;
 }
 
-const noSummary: ReducedSummary = {
-  drawings: [],
-  tables: [],
-  charts: [],
-  heatmaps: [],
-  lines: [],
-  images: [],
-  figures: [],
-  texts: [],
-};
+type GrowingSummary = { [Kind in keyof ReducedSummary]: ReducedSummary[Kind][number][] };
+
+/** Further parts are shown as text, which is cheaper. */
+const drawnMax = 24;
+
+function list({ figures, others }: GrowingSummary, label: string, value: unknown): void {
+  if (typeof value === 'number') figures.push([label, value]);
+  else others.push([label, value]);
+}
+
+/** Returns whether the value has a shape that can be drawn. */
+function draw(summary: GrowingSummary, title: string, value: unknown): boolean {
+  const add = <Shape>(shapes: Shape[], shape: Shape | null) =>
+    shape !== null && shapes.push(shape) > 0;
+  const addRecord = <Shape extends { title: string }>(shapes: Shape[], shape: Shape | null) => {
+    if (shape === null) return false;
+    for (const [key, field] of Object.entries(value as object))
+      if (!(key in shape)) list(summary, `${title} ${spaced(key)}`.trim(), field);
+    return add(shapes, shape);
+  };
+  const pairs = pairsOf(value);
+  return (
+    add(summary.charts, pairs && chartOf(title, pairs)) ||
+    add(summary.drawings, drawingOf(value, title)) ||
+    add(summary.tables, tableOf(value, title)) ||
+    addRecord(summary.heatmaps, heatMapOf(value)) ||
+    addRecord(summary.lines, lineChartOf(value)) ||
+    addRecord(summary.images, bitmapOf(value))
+  );
+}
 
 export const rowsMax = 100;
-const tableColumnsMax = 20;
+const tableColumnsMax = 100;
 
 function drawingOf(value: unknown, title = ''): Drawing | null {
   // Plotting programs put an XML declaration, a DOCTYPE and comments first.
@@ -182,8 +181,8 @@ function tableOf(value: unknown, title = ''): TableData | null {
     fieldsOf(row) !== null && Object.values(row as object).every(isCell);
   const rows = value.slice(0, rowsMax);
   if (!rows.every(isRow)) return null;
-  const columns = [...new Set(rows.flatMap(Object.keys))].slice(0, tableColumnsMax);
-  return columns.length === 0
+  const columns = [...new Set(rows.flatMap(Object.keys))];
+  return columns.length === 0 || columns.length > tableColumnsMax
     ? null
     : {
         title,
@@ -196,6 +195,7 @@ function tableOf(value: unknown, title = ''): TableData | null {
 /** Limits for heat maps and lines, both more than a screen can show. */
 const cellsMax = 250_000;
 const pointsMax = 200_000;
+const seriesMax = 50;
 
 type Fields<T> = Partial<Record<keyof T, unknown>>;
 const fieldsOf = <T>(value: unknown): Fields<T> | null =>
@@ -251,14 +251,15 @@ export function lineChartOf(value: unknown): LineChart | null {
     !Array.isArray(fields.series)
   )
     return null;
-  const series = (fields.series as unknown[]).slice(0, 8).flatMap((each) => {
+  const series = (fields.series as unknown[]).slice(0, seriesMax).flatMap((each) => {
     const line = fieldsOf<{ name: string; y: number[]; low: number[]; high: number[] }>(each);
     const [y, low, high] = [numbersOf(line?.y), numbersOf(line?.low), numbersOf(line?.high)];
     if (y === null || y.length !== x.length) return [];
     const band = low?.length === x.length && high?.length === x.length ? { low, high } : null;
     return [{ name: textOf(line?.name), y, band }];
   });
-  if (series.length === 0) return null;
+  // A chart that lacked a line would pass for all of them.
+  if (series.length === 0 || series.length < fields.series.length) return null;
   const mark = typeof fields.mark === 'number' && Number.isFinite(fields.mark) ? fields.mark : null;
   return {
     title: textOf(fields.title),

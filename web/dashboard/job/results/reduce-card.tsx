@@ -1,6 +1,6 @@
 // Runs a job's reduce step and renders its value. Also detects jobs whose results are tiles of a
 // picture.
-import { useEffect, useState } from 'react';
+import { useEffect, useMemo, useState } from 'react';
 import type { Job, Overview } from '../../../client/api/types.ts';
 import { SegmentedBar, BarChart, EmptyState, Skeleton } from '../../components/widgets.tsx';
 import { userMessageOf } from '../../shell/deps.ts';
@@ -137,22 +137,20 @@ function ReduceProgress({ read, of, items }: { read: number; of: number; items: 
 }
 
 function ReducedValue({ value }: { value: unknown }) {
-  const summary = reducedSummaryOf(value);
+  const summary = useMemo(() => reducedSummaryOf(value), [value]);
   if (summary === null)
     return value === undefined ? (
       <EmptyState title="The reduce step returned no value." />
     ) : (
-      <pre className="reduced" tabIndex={0}>
-        {formatMultiline(value)}
-      </pre>
+      <ValueText value={value} />
     );
   const format = numberFormatFor(summary.figures.map(([, figure]) => figure));
   return (
     <>
       {summary.figures.length === 0 ? null : (
         <dl className="figures">
-          {summary.figures.map(([label, figure]) => (
-            <div key={label}>
+          {summary.figures.map(([label, figure], i) => (
+            <div key={i}>
               <dt>{label}</dt>
               <dd title={String(figure)}>{format(figure)}</dd>
             </div>
@@ -174,13 +172,13 @@ function ReducedValue({ value }: { value: unknown }) {
         ))}
       </div>
       <div className="charts">
-        {summary.charts.map(({ title, bars, all }) => (
+        {summary.charts.map(({ title, bars, all }, i) => (
           <BarChart
-            key={title}
+            key={i}
             title={title}
             bars={bars}
             note={
-              all > bars.length ? `the first ${bars.length} of ${count(all)}` : plural(all, 'bar')
+              all > bars.length ? `the largest ${bars.length} of ${count(all)}` : plural(all, 'bar')
             }
           />
         ))}
@@ -188,14 +186,46 @@ function ReducedValue({ value }: { value: unknown }) {
       {summary.tables.map((table, i) => (
         <TableFigure key={i} {...table} />
       ))}
-      {summary.texts.map(([label, text]) => (
-        <div key={label} className="drawn">
-          <h3>{label}</h3>
-          <pre className="reduced" tabIndex={0}>
-            {formatMultiline(text)}
-          </pre>
-        </div>
-      ))}
+      {summary.others.length === 0 ? null : (
+        <dl className="reduced-fields">
+          {summary.others.map(([label, field], i) => (
+            <div key={i}>
+              <dt>{label}</dt>
+              <dd>
+                <ValueText value={field} />
+              </dd>
+            </div>
+          ))}
+        </dl>
+      )}
+      <WholeValue value={value} />
     </>
+  );
+}
+
+const shownCharsMax = 200_000;
+
+function ValueText({ value }: { value: unknown }) {
+  const text = useMemo(() => formatMultiline(value, shownCharsMax + 1), [value]);
+  return (
+    <>
+      <pre className="reduced" tabIndex={0}>
+        {text.slice(0, shownCharsMax)}
+      </pre>
+      {text.length > shownCharsMax ? (
+        <p className="mute sm">This is only the beginning. The JSON download has all of it.</p>
+      ) : null}
+    </>
+  );
+}
+
+/** Charts round their numbers, and may show only the largest bars or the first rows. */
+function WholeValue({ value }: { value: unknown }) {
+  const [isOpen, setOpen] = useState(false);
+  return (
+    <details onToggle={(event) => setOpen(event.currentTarget.open)}>
+      <summary className="sm mute">The whole value as text</summary>
+      {isOpen ? <ValueText value={value} /> : null}
+    </details>
   );
 }
