@@ -16,6 +16,7 @@ import type { DashboardSnapshot, SnapshotStore } from '../snapshot-store.ts';
 import type { TimelineSource } from '../sources/timeline-source.ts';
 import type { TeamSource } from '../sources/team-source.ts';
 import type { WasmSource } from '../sources/wasm-source.ts';
+import { inPageTerms } from '../formatting/page-terms.ts';
 
 /** The user's display name; '' if they use the generated two-word name. */
 export interface NameSource {
@@ -121,4 +122,4 @@ export function useCommand(): {
 }
 
 export const userMessageOf = (error: unknown): string =>
-  error instanceof Error && error.message !== '' ? error.message : String(error);
+  inPageTerms(error instanceof Error && error.message !== '' ? error.message : String(error));

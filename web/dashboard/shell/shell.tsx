@@ -7,6 +7,7 @@ import { useDeps, useSnapshot } from './deps.ts';
 import { newerSiteVersion } from './auto-reload.ts';
 import { Link, type Route } from './router.tsx';
 import { useTotals } from './use-roster.ts';
+import { inPageTerms } from '../formatting/page-terms.ts';
 
 const navEntries = [
   { to: '/', label: 'Donate', pages: ['donate'], icon: 'M12 3a9 9 0 1 0 9 9M12 8v4l3 2' },
@@ -317,7 +318,7 @@ export function Notice({
 }) {
   return (
     <div className={`notice ${tone}`} role={tone === 'coral' ? 'alert' : undefined}>
-      {children}
+      {typeof children === 'string' ? inPageTerms(children) : children}
     </div>
   );
 }

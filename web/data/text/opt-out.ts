@@ -1,10 +1,7 @@
-// Messages name the option that turns checking off as the SDK spells it. These translate it for the
-// other interfaces.
+// Messages name the option that turns checking off as the SDK spells it. This translates it for the
+// command line.
 
 const option = 'redundancy: 1';
 
 export const withOptOutFlag = (message: string): string =>
   message.replaceAll(option, '--redundancy 1');
-
-export const withOptOutControl = (message: string): string =>
-  message.replaceAll(option, '“Check the results” turned off');

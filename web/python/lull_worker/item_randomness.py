@@ -32,8 +32,8 @@ from lull_worker.notices import note_difference
 from lull_worker.seedings import Seedings
 
 _AMBIGUOUS_IN_MAP = (
-    "An item draws from a copy of a seeded random generator. Pass seed= to give each item numbers "
-    "of its own, or create the generator inside the function to give all items the same."
+    "An item draws from a copy of a seeded random generator. Give the job a seed to give each item "
+    "numbers of its own, or create the generator inside the function to give all items the same."
 )
 _ENTROPY_DIFFERENCE = "It uses os.urandom, secrets or uuid4, whose values no donor should know."
 

@@ -16,8 +16,9 @@ from lull._base.import_hooks import when_imported
 from lull._traces.ownership import is_importing_library
 from lull_worker.notices import is_called_by_user, note_difference
 
-_NO_PROGRAMS = "os.system() cannot start programs on donors. Use lull.run for a compiled program."
-_NO_SUBPROCESSES = "Donors cannot start subprocesses. Use lull.run for a compiled program."
+_PROGRAM_REMEDY = "A program needs a job of its own, compiled to WebAssembly."
+_NO_PROGRAMS = f"os.system() cannot start programs on donors. {_PROGRAM_REMEDY}"
+_NO_SUBPROCESSES = f"Donors cannot start subprocesses. {_PROGRAM_REMEDY}"
 _NO_NETWORK = "Donors have no network access."
 _NO_MODULE = "A call looks for a module, and donors have other ones."
 _NO_LIBRARY = "A call looks for a compiled library, and donors have none."
@@ -90,7 +91,7 @@ def _refused_subprocess(*args: Any, **kwargs: Any) -> None:
 def _missing_signal_attribute(name: str) -> Any:
     """Still an AttributeError, because portable code tests for these with hasattr."""
     if name in _TIMERS:
-        raise AttributeError(f"Donors have no signal.{name}. For a time limit, pass limits=.")
+        raise AttributeError(f"Donors have no signal.{name}. Set a time limit for the job's items.")
     raise AttributeError(f"module 'signal' has no attribute {name!r}")
 
 

@@ -31,6 +31,11 @@ def log_once(notice: str) -> None:
         print(notice, file=sys.stderr)
 
 
+def for_submitter(with_client: str, on_page: str) -> str:
+    """Only a job with a guard comes from Python or the command line, whose options a page lacks."""
+    return with_client if differences.are_refused else on_page
+
+
 def log_difference(notice: str) -> None:
     """Fails the call, or logs the notice if the job has no guard."""
     if differences.are_refused:

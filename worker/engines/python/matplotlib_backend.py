@@ -10,8 +10,7 @@ from matplotlib.backends.backend_agg import FigureCanvasAgg
 class FigureManager(FigureManagerBase):
     def show(self):
         print(
-            "Lull: donors have no screen. To get a figure, save it into an io.BytesIO before "
-            "plt.show(), and return its bytes.",
+            "Lull: donors have no screen. To get a figure, call plt.savefig() before plt.show().",
             file=sys.stderr,
         )
 

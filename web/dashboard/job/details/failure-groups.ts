@@ -3,6 +3,7 @@ import { isDescribedError, type DescribedError } from '../../../client/api/failu
 import type { ItemFailure, Result } from '../../../client/api/types.ts';
 import { formatInline } from '../../../data/text/format.ts';
 import { groupBy } from '../../../kernel/lib/collections/group-by.ts';
+import { inPageTerms } from '../../formatting/page-terms.ts';
 
 export type FailedResult = Extract<Result, { error: unknown }>;
 
@@ -64,7 +65,7 @@ export function failureGroups(failed: readonly FailedResult[]): FailureGroup[] {
     .map(([key, items]) => ({
       key,
       name: items[0]!.error.name || 'Error',
-      message: items[0]!.error.message,
+      message: inPageTerms(items[0]!.error.message),
       details: detailsOf(items[0]!.error),
       items,
     }))

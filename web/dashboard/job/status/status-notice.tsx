@@ -9,7 +9,7 @@ import { Notice } from '../../shell/shell.tsx';
 import { ComputeAnywayButton, ComputingHereNotice } from '../actions/compute-anyway.tsx';
 import { EditAndRerun } from '../actions/edit-and-rerun.tsx';
 import { isJobOfCalls } from '../calls.ts';
-import { withOptOutControl } from '../../../data/text/opt-out.ts';
+import { inPageTerms } from '../../formatting/page-terms.ts';
 import { donorsAmong, waitingReasonOf } from './waiting-reason.ts';
 import { undecidedCount } from '../../../kernel/lib/jobs/item-counts.ts';
 
@@ -54,7 +54,7 @@ export function StatusNotice({
   if (job.state === 'failed')
     return (
       <Notice tone="coral">
-        {withFullStop(withOptOutControl(job.reason) || 'The job failed.')}
+        {withFullStop(inPageTerms(job.reason) || 'The job failed.')}
         {job.id === '' || isCalls ? null : (
           <>
             {' '}

@@ -5,7 +5,7 @@ import type { ResourceState } from '../../../kernel/protocol/contracts/resources
 import { isOverridableReason, reasonLabel } from '../../../kernel/protocol/donors/idle-reasons.ts';
 import { isWaitingFor } from '../../../kernel/lib/jobs/activity.ts';
 import { plural } from '../../../data/text/format.ts';
-import { withOptOutControl } from '../../../data/text/opt-out.ts';
+import { inPageTerms } from '../../formatting/page-terms.ts';
 
 /** 'anyway': this machine could compute its user's job at once. 'donate': it is someone else's. */
 export type WaitingRemedy = 'donate' | 'anyway' | null;
@@ -73,7 +73,7 @@ export function waitingReasonOf({
   behind,
   waitsFor,
 }: WaitingFacts): WaitingReason | null {
-  const message = withOptOutControl(job.reason);
+  const message = inPageTerms(job.reason);
   const own = message === '' || (job.open && left === 0) ? null : { message, remedy: null };
   const awaitsAudit = mine && isWaitingFor(job, 'audit');
   const lacksVoter = isWaitingFor(job, 'too-few-donors');

@@ -10,6 +10,8 @@ import traceback
 import types
 from collections.abc import Iterator
 
+from lull_worker.notices import for_submitter
+
 _NARROW_INTEGERS = (
     "donors run a 32-bit Python, so sizes must be below 2**31. "
     "For larger values in an array, create it with dtype=np.int64."
@@ -22,6 +24,10 @@ _FILES_NOTE = (
     "Lull: donors have only the job's shared files, and the folders of its outputs. If the code "
     'needs this one, use shared=["{}"] or --shared, or outputs= or --outputs to write there. In '
     "lull.map, a string with an absolute path also needs mirror=True."
+)
+_PAGE_FILES_NOTE = (
+    "Lull: donors have only the job's shared files. To read this file, share it under this path. "
+    "To write it, create its folder first, with os.makedirs."
 )
 # By the class of an exception and a part of its message.
 _EXPLANATIONS = {
@@ -45,7 +51,8 @@ def add_error_notes(error: BaseException, is_call: bool = False) -> list[str]:
         notes = [*_platform_notes(error), *_missing_package_notes(error), *_version_notes(error)]
         # A call's exception comes with its effects, so the client knows which files it lacked.
         if isinstance(error, FileNotFoundError) and not is_call:
-            notes.append(_FILES_NOTE.format(error.filename or "..."))
+            note = for_submitter(_FILES_NOTE, _PAGE_FILES_NOTE)
+            notes.append(note.format(error.filename or "..."))
         for note in notes:
             if note not in getattr(error, "__notes__", ()):
                 error.add_note(note)
