@@ -579,7 +579,7 @@ const recorded = {
     tracker: 'ae3e2669eefff43c',
     resources: '174823a737cf4e67',
     scheduler: '57b306bf21f864da',
-    signed: '6d05f3a84c406a37',
+    signed: 'c1b6e25dbab65f56',
     clock: '6251b739367f06ef',
     kernel: '91f50fd2180b758c',
     storage: 'a17165faf99b883d',

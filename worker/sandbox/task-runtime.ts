@@ -419,6 +419,7 @@ async function open({
       ...(version && { version }),
       ...(checked && { checked }),
       ...(job.votes && { votes: job.votes }),
+      ...(job.keepFiles && { keepFiles: job.keepFiles }),
       ...(seeded && { seeded }),
       ...(secretSeed && { secretSeed }),
       ...(items !== undefined && { items }),

@@ -179,9 +179,11 @@ test('JavaScript, Python and a program are submitted with the keyboard alone', a
   await expect(lengths).toContainText('555', { timeout: 60_000 });
 
   const words = await submit('Python', 'one\nthree', () =>
-    write('Code', 'def run(item, task): return item.title() * 2'),
+    write('Code', 'def run(item, task): open("a.txt", "w").close(); return item.title() * 2'),
   );
   await expect(words).toContainText('ThreeThree', { timeout: 60_000 });
+  // Only a job that has written files has this button outside the menu.
+  await expect(page.getByRole('button', { name: 'Download ZIP' })).toBeVisible();
 
   // A tree of four sequences, from a bootstrap sample of their columns. The item is the seed.
   const trees = await submit('Program', '1\n2', async () => {

@@ -37,6 +37,7 @@ export async function fromManifest(
     runtime,
     open,
     transient: manifest.transient,
+    keepFiles: manifest.keepFiles,
     lifeMs,
     autoRelease: unless(manifest.autoRelease === true, lifeMs === undefined),
     priority: unless(priority, 0),

@@ -54,6 +54,11 @@ export interface JobSpec {
   readonly shared?: Readonly<Record<string, SharedData>>;
   /** Wheels for a Python job: Files or stored objects, under their own names. */
   readonly packages?: readonly (File | ObjectRef)[];
+  /**
+   * In a Python job, the files that each item writes in its working folder are stored with its
+   * result, and the job's page offers them. The New job page always sets this.
+   */
+  readonly keepFiles?: boolean;
   /** The WebAssembly programs (WASI preview 1) that a command line calls, by name. */
   readonly programs?: Readonly<Record<string, SharedData>>;
   readonly inputs: Inputs;
@@ -199,6 +204,11 @@ export const jobOptions = {
     schema: v.array(dataSchema),
     expected: 'a list of wheels',
     description: 'Wheels for Python.',
+  },
+  keepFiles: {
+    ...boolean,
+    description: "Keep the files that Python code writes, for the job's page to offer.",
+    inPools: false,
   },
   programs: {
     ...filesByName,

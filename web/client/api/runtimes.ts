@@ -25,7 +25,7 @@ export interface RuntimeDescriptor {
 }
 
 /** `packages` are Python wheels, `programs` WASI modules: other kinds need options of their own. */
-export const runtimeOptions = ['packages', 'programs', 'layers'] as const;
+export const runtimeOptions = ['packages', 'keepFiles', 'programs', 'layers'] as const;
 export type RuntimeOption = (typeof runtimeOptions)[number];
 
 export const runtimeRegistry: Readonly<Record<Runtime, RuntimeDescriptor>> = {
@@ -40,7 +40,7 @@ export const runtimeRegistry: Readonly<Record<Runtime, RuntimeDescriptor>> = {
   python: {
     label: 'Python',
     extensions: ['.py'],
-    options: ['packages'],
+    options: ['packages', 'keepFiles'],
     checkpoints: 'explicit',
     reducesIn: 'python',
     values: 'python',

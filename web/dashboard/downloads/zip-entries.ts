@@ -4,7 +4,8 @@ import { bytesIn } from '../../kernel/lib/bytes/buffer-views.ts';
 import { fileBytes, isFile } from '../../kernel/lib/encoding/file-values.ts';
 import type { Result } from '../../client/api/types.ts';
 import { toJson } from '../../data/values/write-json.ts';
-import { programOutput } from '../../data/text/program-output.ts';
+import { itemFilesOf, programOutput } from '../../data/text/program-output.ts';
+import { splitEffects } from '../../data/values/python/calls.ts';
 import type { ZipEntry } from './zip.ts';
 import { csvLine } from '../../data/text/csv/write-csv.ts';
 
@@ -45,20 +46,29 @@ const safeFileName = (name: string) =>
 
 /**
  * The ZIP entries of one result. `items` sets the padding of the index. A value `{ name, bytes }`
- * or `{ name, text }` chooses its own name. A program's output becomes a text file, and the files
- * it wrote go into a folder for the item.
+ * or `{ name, text }` chooses its own name. A program's output becomes a text file. The files that
+ * an item wrote, or that its value contains, go into a folder for the item.
  */
 export function zippedFiles(result: Result, items: number): ZipEntry[] {
-  const output = 'error' in result ? null : programOutput(result.value);
-  if (output === null) return [fileOf(result, items)];
-  const printed = fileOf({ ...result, value: output.stdout }, items);
-  const folder = printed.name.replace(/\..*$/, '');
-  const written = output.files.map(([path, file]) => ({
-    name: [folder, ...path.split('/').map(safeFileName)].filter((part) => part !== '').join('/'),
-    bytes: new Uint8Array(fileBytes(file)!),
-  }));
-  return output.stdout.length === 0 && written.length > 0 ? written : [printed, ...written];
+  if ('error' in result) return [fileOf(result, items)];
+  const [returned] = splitEffects(result.value);
+  const output = programOutput(returned);
+  const value = output?.stdout ?? returned;
+  const folder = numberOf(result, items);
+  const written = itemFilesOf(result.value)
+    .filter(([, file]) => file !== value)
+    .map(([path, file]) => ({
+      name: [folder, ...path.split('/').map(safeFileName)].filter((part) => part !== '').join('/'),
+      bytes: new Uint8Array(fileBytes(file)!),
+    }));
+  const isEmpty = value === null || output?.stdout.length === 0;
+  return isEmpty && written.length > 0
+    ? written
+    : [fileOf({ ...result, value }, items), ...written];
 }
+
+const numberOf = ({ index }: Result, items: number) =>
+  String(index).padStart(String(Math.max(0, items - 1)).length, '0');
 
 /** How each result was checked; no file for an unchecked job. */
 export function checksFile(results: readonly Result[]): ZipEntry[] {
@@ -88,7 +98,7 @@ export function logsFile(results: readonly Result[]): ZipEntry[] {
 }
 
 function fileOf(result: Result, items: number): ZipEntry {
-  const number = String(result.index).padStart(String(Math.max(0, items - 1)).length, '0');
+  const number = numberOf(result, items);
   const text = (content: string) => new TextEncoder().encode(content);
   if ('error' in result)
     return {

@@ -99,3 +99,14 @@ describe('a ZIP of results', () => {
     ).toBe('1.error.txt');
   });
 });
+
+it('a ZIP has the files that a Python item wrote or returned, in a folder for the item', () => {
+  const namesOf = (value: unknown) => {
+    const effects = { written: [[0, 'plots/a.png', text('a'), false]], outputs: ['.'] };
+    const result = { index: 3, by: [], tookMs: 1, value: { 'lull:effects': [value, effects] } };
+    return zippedFiles(result, 20).map(({ name }) => name);
+  };
+  expect(namesOf(null)).toEqual(['03/plots/a.png']);
+  const file = makeFile(text('b'), 'b.txt', { type: '' });
+  expect(namesOf({ file })).toEqual(['03.json', '03/b.txt', '03/plots/a.png']);
+});

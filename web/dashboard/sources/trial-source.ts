@@ -94,7 +94,7 @@ const randomId = () => hexOf(crypto.getRandomValues(new Uint8Array(32)));
 /** The semantics that the job will have. It has no id yet, so a random one stands in. */
 const trialSemantics = (
   derive: typeof semanticsOf,
-  { seed, redundancy = 1, timeZone, locale }: TrialProgram,
+  { runtime, seed, redundancy = 1, timeZone, locale }: TrialProgram,
   indices: readonly number[],
 ) =>
   derive(randomId(), {
@@ -103,6 +103,7 @@ const trialSemantics = (
     createdAt: Date.now(),
     redundancy,
     votes: 3,
+    keepFiles: runtime === 'python' || undefined,
     seed: seed?.toString(),
     ...localSettings({ timeZone, locale }),
   });

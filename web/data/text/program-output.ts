@@ -8,6 +8,7 @@ import {
   makeFile,
   type FileLike,
 } from '../../kernel/lib/encoding/file-values.ts';
+import { splitEffects, writtenFilesOf } from '../values/python/calls.ts';
 
 const encoder = new TextEncoder();
 /** Longer output is also offered as a file. */
@@ -63,27 +64,26 @@ export function resultSummaryOf(value: unknown): unknown {
     : output.files.map(([path]) => path).join(', ') || '(printed nothing)';
 }
 
-/** Every file in a value, with a name to save it under. */
-export function resultFilesOf(
-  value: unknown,
-): readonly (readonly [path: string, file: FileLike])[] {
-  const output = programOutput(value);
-  if (output !== null) {
-    const { stdout, files } = output;
-    const isTruncated = typeof stdout !== 'string' || stdout.length > shownCharactersMax;
-    return isTruncated
-      ? [
-          [
-            'stdout',
-            makeFile(typeof stdout === 'string' ? encoder.encode(stdout) : stdout, 'stdout', {
-              type: '',
-            }),
-          ],
-          ...files,
-        ]
-      : files;
-  }
-  return filesIn(value).map((file, i) => [file.name ?? `file-${i + 1}`, file] as const);
+type NamedFile = readonly [path: string, file: FileLike];
+
+/** The files that a program or a Python item wrote, and those inside the value that it returned. */
+export function itemFilesOf(result: unknown): readonly NamedFile[] {
+  const [value] = splitEffects(result);
+  return [
+    ...(programOutput(value)?.files ??
+      filesIn(value).map((file, i) => [file.name || `file-${i + 1}`, file] as const)),
+    ...writtenFilesOf(result).map(
+      ([path, content]) => [path, makeFile(content, path, { type: '' })] as const,
+    ),
+  ];
+}
+
+/** The same, and a program's output if it is too long to show. */
+export function resultFilesOf(result: unknown): readonly NamedFile[] {
+  const stdout = programOutput(result)?.stdout ?? '';
+  if (typeof stdout === 'string' && stdout.length <= shownCharactersMax) return itemFilesOf(result);
+  const content = typeof stdout === 'string' ? encoder.encode(stdout) : stdout;
+  return [['stdout', makeFile(content, 'stdout', { type: '' })], ...itemFilesOf(result)];
 }
 
 export const blobOf = (file: FileLike): Blob =>

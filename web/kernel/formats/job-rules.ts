@@ -18,7 +18,7 @@ const fieldsSinceVersion2: readonly (keyof JobManifest)[] = [
 
 function lowestVersionFor(manifest: JobManifest): number {
   if (manifest.timeZone !== undefined || manifest.locale !== undefined) return 5;
-  if (manifest.own !== undefined) return 5;
+  if (manifest.own !== undefined || manifest.keepFiles !== undefined) return 5;
   if (manifest.rerun !== undefined) return 4;
   if (manifest.redundancy === 'audited' || manifest.wrongMax !== undefined) return 4;
   if (manifest.seed !== undefined) return 3;

@@ -44,6 +44,7 @@ from lull_worker.diagnostics.process_traits import (
     repeat_early_lookups,
     watch_process,
 )
+from lull_worker.donor_package import DonorPackage
 from lull_worker.durations import forget_readings, measure_durations
 from lull_worker.effect_recorder import (
     LOOKUPS,
@@ -56,6 +57,7 @@ from lull_worker.effect_recorder import (
 from lull_worker.folder_layout import mirror_folders
 from lull_worker.input_files import InputFiles
 from lull_worker.item_randomness import ItemRandomness
+from lull_worker.kept_files import FileKeeper
 from lull_worker.linalg_errors import raise_linalg_errors
 from lull_worker.loaded_code import LoadedCode
 from lull_worker.local_time import read_time_zone
@@ -63,7 +65,7 @@ from lull_worker.missing_features import (
     name_missing_features,
     watch_missing_features,
 )
-from lull_worker.notices import differences, log_once
+from lull_worker.notices import differences, for_submitter, log_once
 from lull_worker.numerics.adaptation import adapt_numpy
 from lull_worker.numerics.overflow_reports import OverflowReports
 from lull_worker.placeholders import (
@@ -90,8 +92,11 @@ __all__ += ["keep_generators", "match_local_generators"]
 
 _UNKNOWN_NUMPY_NOTICE = (
     "Lull: this NumPy's default integer has 32 bits and overflows silently. Use the site's NumPy "
-    "or dtype=np.int64. To compare a few items with your own Python, use "
-    "lull.map(...).cross_check(), or `lull map --cross-check 3`."
+    "or dtype=np.int64."
+)
+_CROSS_CHECK_ADVICE = (
+    " To compare a few items with your own Python, use lull.map(...).cross_check(), or "
+    "`lull map --cross-check 3`."
 )
 _CHECKPOINT_NOTICE = (
     "Lull: checkpoints are skipped once an item has written an output, which they would lose. "
@@ -244,13 +249,13 @@ def _seed_default_generators() -> None:
         sys.modules["numpy.random"].seed()
 
 
-def _item_recorder(rules: GuardRules | None) -> EffectRecorder:
+def _item_recorder(rules: GuardRules | None, keeps_files: bool) -> EffectRecorder:
     description = take_job_file(WORKSPACE_FILE)
     settings = json.loads(description) if description else rules and rules.layout
     if settings:
         _arrange_files(**settings)
     elif rules is None:
-        return EffectLogger(_call_files)
+        return FileKeeper(_call_files) if _call_files and keeps_files else EffectLogger(_call_files)
     return ItemRecorder(_call_files, settings["outputs"] if settings else [])
 
 
@@ -340,7 +345,9 @@ class Worker:
         _seed_default_generators()
         renew_authentication_key()
 
-    def begin_job(self, code: str, retire: Callable[[], None], is_former: bool) -> None:
+    def begin_job(
+        self, code: str, retire: Callable[[], None], is_former: bool, keeps_files: bool = False
+    ) -> None:
         """`retire` has the interpreter replaced before the next item.
 
         A job `is_former` if it is from Lull 0.6.0 or earlier. It keeps the `hash` of 32 bits.
@@ -354,7 +361,10 @@ class Worker:
         if not is_former:
             _replace_hash()
             _watch_imports()
-        self.use_recorder(_item_recorder(rules))
+        # The Python client's code brings the names that it uses.
+        if '("lull_worker")' not in code:
+            sys.meta_path.append(DonorPackage())
+        self.use_recorder(_item_recorder(rules, keeps_files))
         self._recorder.begin()
 
     def use_recorder(self, recorder: EffectRecorder) -> None:
@@ -414,7 +424,7 @@ class Worker:
         if _overflows is not None and _overflows.has_failed():
             return None
         encoded = self._encode_checkpoint(state)
-        if _call_files is not None and _call_files.has_written_outputs:
+        if self._recorder.has_written_outputs:
             log_once(_CHECKPOINT_NOTICE)
             return None
         if not self._local_generators.can_resume_from(encoded, callers):
@@ -432,7 +442,7 @@ class Worker:
         self._index, self._checkpoint = index, checkpoint
         self._files.remove()
         if index == 0 and "numpy" in sys.modules and _overflows is None:
-            print(_UNKNOWN_NUMPY_NOTICE, file=sys.stderr)
+            print(_UNKNOWN_NUMPY_NOTICE + for_submitter(_CROSS_CHECK_ADVICE, ""), file=sys.stderr)
         # A call starts once it has brought its code.
         state = self._start(None) if _code is None else None
         self._recorder.begin()

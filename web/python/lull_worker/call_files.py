@@ -54,6 +54,8 @@ class CallFiles:
         self._listed: list[str] = []
         self._globbed: set[str] = set()
         self._left_in_scratch: list[str] = []
+        self.created_paths: set[str] = set()
+        """Those of the last call's files that were not there before it."""
         self.configure([], reports_reads=False)
         scratch = self._scratch
         os.makedirs(scratch, exist_ok=True)
@@ -84,6 +86,13 @@ class CallFiles:
             for path in self._journal.changedFiles()
         )
 
+    def changed_paths(self) -> list[str]:
+        save_mappings()
+        return self._reported([*map(self._as_on_caller, self._journal.changedFiles())])
+
+    def open_paths(self) -> list[str]:
+        return self._reported([*map(self._as_on_caller, self._journal.filesOpenForWriting())])
+
     def unrecorded(self, function: Callable[..., Any]) -> Callable[..., Any]:
         def call(*args: Any, **kwargs: Any) -> Any:
             was_recording, self._journal.isRecording = self._journal.isRecording, False
@@ -109,15 +118,17 @@ class CallFiles:
         )
         for paths in entries.values():
             paths[:] = map(self._as_on_caller, paths)
+        self.created_paths = {*self._reported(entries["created"])}
         missing = [path for path in entries["missing"] if not _is_present(path)]
         removed = [path for path in entries["removed"] if not os.path.lexists(path)]
         written, left_behind = [], []
+        names_outputs = differences.are_refused or bool(self._outputs)
         for path, offset, is_open, *date in changes:
             if (place := self._output_of(path)) and not os.path.islink(path):
                 written.append((*place, _take(path, offset, is_open), offset is not None, *date))
             elif not os.path.isdir(path):
                 left_behind.append(path)
-            elif not os.listdir(path) and self._reported([path]):
+            elif names_outputs and not os.listdir(path) and self._reported([path]):
                 log_difference(_EMPTY_FOLDER_NOTICE)
                 if differences.are_refused:
                     # Otherwise the next attempt would find the folder, and succeed.

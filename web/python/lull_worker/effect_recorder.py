@@ -47,6 +47,10 @@ class EffectRecorder:
         """
         self._inputs, self._may_have_cached = {field: {} for field in fields}, may_have_cached
 
+    @property
+    def has_written_outputs(self) -> bool:
+        return self._files is not None and self._files.has_written_outputs
+
     def begin(self) -> None:
         if self._files is not None:
             self._files.begin()

@@ -14,7 +14,7 @@ import { resultsCsv } from '../../data/text/csv/results-csv.ts';
 import { toTypedJson } from '../../data/text/json/typed-json.ts';
 import type { OutputFormat } from '../commands/output-flags.ts';
 import { toLineWithAttachments } from './attachments.ts';
-import { splitEffects, withoutBookkeeping } from '../../data/values/python/calls.ts';
+import { areKeptFiles, splitEffects, withoutBookkeeping } from '../../data/values/python/calls.ts';
 
 /** The limit of the read-ahead buffer. */
 const charsMax = 4 * 1024 * 1024;
@@ -23,7 +23,8 @@ const inputLost =
   'The table lacks input columns, because no online donor holds the input. It has one row per item, in input order.';
 const cellsGuarded =
   'Text that a spreadsheet would evaluate has got a leading apostrophe. For exact cells, use --xlsx or --no-formula-guard.';
-const outputsNotSaved = 'The results contain files. To save them, repeat the --outputs of the job.';
+const outputsNotSaved =
+  'The results contain files. To save them, repeat the --outputs of the job, or name a folder with it.';
 
 export interface FailedItem {
   readonly index: number;
@@ -172,7 +173,11 @@ export class FormattedResultStream {
       const saved = saveOutputs ? await saveOutputs(received) : received;
       const result =
         'value' in saved ? { ...saved, value: withoutBookkeeping(saved.value) } : saved;
-      if ('value' in result && splitEffects(result.value).length > 1)
+      if (
+        'value' in saved &&
+        'value' in result &&
+        (splitEffects(result.value).length > 1 || areKeptFiles(splitEffects(saved.value)[1]))
+      )
         this.#omissions.add(outputsNotSaved);
       // Only its position ties a bare value to its item, so items without a result keep their
       // lines.

@@ -95,7 +95,7 @@ export class FileJournal {
   take(): string {
     this.isRecording = false;
     if (Object.values(this.#entries).every(({ size }) => size === 0)) return '';
-    const { changed, dates, created: _, ...paths } = this.#entries;
+    const { changed, dates, created, ...paths } = this.#entries;
     this.#entries = newEntries();
     const fs = this.#fs;
     const open = new Set(fs.streams.map((stream) => stream?.node));
@@ -106,6 +106,7 @@ export class FileJournal {
         return [fs.getPath(node), offset, open.has(node), ...date];
       });
     const lists = Object.entries(paths).map(([kind, set]) => [kind, [...set]]);
+    lists.push(['created', [...created].map((node) => fs.getPath(node))]);
     return JSON.stringify({ ...Object.fromEntries(lists), changes });
   }
 

@@ -325,7 +325,7 @@ def preload(functions: JsProxy, *modules: str) -> bool:
         return False  # The job's own import reports it.
 
 
-def open_job(source, functions, version, checked, votes, seeded, secret_seed, epoch_ms):
+def open_job(source, functions, version, checked, votes, seeded, secret_seed, epoch_ms, keeps_files):
     """Runs the user's module and finds its function. Returns how many items one interpreter may run, if that is limited."""
     global outside, worker, entry, takes_task
     outside = functions
@@ -345,7 +345,7 @@ def open_job(source, functions, version, checked, votes, seeded, secret_seed, ep
         if version >= 5:
             read_time_zone(epoch_ms / 1000)
             worker.randomness.entropy.salt = secret_seed.encode()
-        worker.begin_job(source, outside.retire, version < 5)
+        worker.begin_job(source, outside.retire, version < 5, keeps_files)
         if checked:
             report_sleeps()
         if votes >= 3:

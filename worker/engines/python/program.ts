@@ -49,6 +49,7 @@ interface ProgramModule extends PyProxy {
     seeded: boolean,
     secretSeed: string,
     epochMs: number,
+    keepFiles: boolean,
   ): unknown;
   set_args(args: unknown): void;
   restore(saved: unknown): void;
@@ -249,6 +250,7 @@ async function programIn(
     context.seeded === true,
     context.secretSeed ?? context.seed,
     context.epochMs,
+    context.keepFiles === true,
   );
   check();
 

@@ -45,7 +45,10 @@ export async function pythonPackages(
   shared: Readonly<Record<string, SharedData>>,
   { request, read, track = untracked, onWait }: PackageSources,
 ): Promise<PythonPackages> {
-  const { imports } = await importsOf(code, ownFilesIn(shared, read));
+  // The sandbox provides `lull` itself.
+  const imports = (await importsOf(code, ownFilesIn(shared, read))).imports.filter(
+    ({ module }) => module !== 'lull',
+  );
   // Most scripts need none, and then nothing is fetched.
   if (imports.length === 0 && ownWheels.length === 0) return { packages: [], errors: [] };
 

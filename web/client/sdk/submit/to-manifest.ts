@@ -41,6 +41,7 @@ export function toManifest(spec: ResolvedSpec, submission: Submission): JobManif
     ...((spec.autoRelease ?? spec.expiresAt === undefined) && { autoRelease: true }),
     runtime,
     ...(runtime === 'python' && { integers: integersVersion }),
+    ...(spec.keepFiles === true && { keepFiles: true }),
     redundancy: redundancyOf(spec, files),
     priority: spec.priority ?? 0,
     failuresMax: spec.failuresMax ?? (open ? jobItemsMax : fields.input.items),

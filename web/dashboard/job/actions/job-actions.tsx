@@ -1,5 +1,5 @@
 // The buttons at the top of a job's page: pause, resume, cancel, download, and the "More" menu.
-import { useEffect, useRef, useState } from 'react';
+import { useCallback, useEffect, useRef, useState } from 'react';
 import { takesOption } from '../../../client/api/runtimes.ts';
 import { hasEnded } from '../../../kernel/lib/jobs/terminal-states.ts';
 import { type JobManifest } from '../../../kernel/protocol/jobs/job-manifest.ts';
@@ -15,13 +15,15 @@ import { downloadResults, isPartial, type DownloadKind } from '../results/downlo
 import { jobNotifications, type NotifyState } from './notify-when-done.ts';
 import { ResultsAsInput } from './results-as-input.tsx';
 import { ShareJob } from './share-job.tsx';
+import { writtenFilesOf } from '../../../data/values/python/calls.ts';
+import { useLoaded } from '../../shell/use-loaded.ts';
 
 export function JobActions({ job, mine }: { job: Job; mine: boolean }) {
   const summary = useJobSummary(job.id);
   const manifest = summary?.manifest;
   const { run, busy, error } = useCommand();
   const { committed, failed } = job.progress;
-  const usual = defaultDownloadKind(manifest);
+  const usual = useKeepsFiles(job, manifest) ? 'zip' : defaultDownloadKind(manifest);
   const nothing = committed + failed === 0;
   const open = mine && !hasEnded(job);
   const isSubmitted = job.state !== 'uploading';
@@ -121,6 +123,16 @@ const downloadDescriptions: Readonly<Record<DownloadKind, string>> = {
   zip: 'text and files in a ZIP',
 };
 const kinds = ['csv', 'json', 'xlsx', 'ndjson', 'zip'] as const;
+
+/** Whether a Python job from the form has ended with files, to judge by its first item. */
+function useKeepsFiles(job: Job, manifest: JobManifest | undefined): boolean {
+  const isKnowable = manifest?.keepFiles === true && hasEnded(job) && job.progress.committed > 0;
+  const read = useCallback(async () => {
+    const results = isKnowable ? await job.peek(0, 1) : [];
+    return results.some((result) => 'value' in result && writtenFilesOf(result.value).length > 0);
+  }, [job, isKnowable]);
+  return useLoaded(read).value === true;
+}
 
 /** The formats that have their own button. */
 const mainKinds = (usual: DownloadKind): readonly DownloadKind[] =>

@@ -26,6 +26,7 @@ import { finishedResults, resultsAround } from '../../../client/api/finished-res
 import { userMessageOf } from '../../shell/deps.ts';
 import { TransferMeter } from '../../../kernel/lib/jobs/transfer-meter.ts';
 import { describeActivity } from '../../../data/text/describe-activity.ts';
+import { areKeptFiles, splitEffects } from '../../../data/values/python/calls.ts';
 
 /** Whether a download would now lack some of the job's items. */
 export const isPartial = ({ open, progress }: Pick<Job, 'open' | 'progress'>): boolean =>
@@ -146,7 +147,13 @@ async function fileOf(
     case 'xlsx':
       return tableFile(job, results, kind, options);
     case 'ndjson':
-      return { file: await blobOfChunks(ndjsonChunks(results), 'application/x-ndjson'), note: '' };
+      return {
+        file: await blobOfChunks(
+          ndjsonChunks(results.map(withoutKeptFiles)),
+          'application/x-ndjson',
+        ),
+        note: '',
+      };
     case 'zip': {
       const { zipChunks } = await import('../../downloads/zip.ts');
       const files: ZipEntry[] = [];
@@ -163,7 +170,10 @@ async function fileOf(
         runtime: options.manifest?.runtime,
       };
       return {
-        file: await blobOfChunks(jsonChunks(head, results, tail), 'application/json'),
+        file: await blobOfChunks(
+          jsonChunks(head, results.map(withoutKeptFiles), tail),
+          'application/json',
+        ),
         note:
           tail.reduceError === undefined
             ? ''
@@ -171,6 +181,12 @@ async function fileOf(
       };
     }
   }
+}
+
+/** These files are for the ZIP. Elsewhere, a value is what the code returned. */
+function withoutKeptFiles(result: Result): Result {
+  const [value, effects] = splitEffects('value' in result ? result.value : undefined);
+  return areKeptFiles(effects) ? { ...result, value } : result;
 }
 
 /** The results are worth saving, even if the reduce step fails. */

@@ -92,9 +92,7 @@ export function ItemDetail({
               </pre>
             </div>
           </div>
-          {'error' in row.result ? null : (
-            <ResultFileList files={resultFilesOf(row.result.value)} />
-          )}
+          {'error' in row.result ? null : <ResultFileList files={resultFilesOf(row.stored)} />}
           {'error' in row.result ? null : (
             <ImageValue value={row.result.value} name={`The picture of item ${index}`} />
           )}

@@ -11,10 +11,14 @@ import { formatInline } from '../../../data/text/format.ts';
 import { resultSummaryOf } from '../../../data/text/program-output.ts';
 import { cellsOf } from '../../../data/values/table-row-codec.ts';
 import { entriesOf, isTextMap } from '../../../data/values/write-json.ts';
+import { writtenFilesOf } from '../../../data/values/python/calls.ts';
+import { inPageTerms } from '../../formatting/page-terms.ts';
 
 export interface ResultRow {
   readonly result: Result;
   readonly input: unknown;
+  /** The value as it is stored, with the files that Python code wrote. */
+  readonly stored?: unknown;
 }
 
 /** A call shows as its script made it. Once released, a failed one has only its record. */
@@ -22,16 +26,25 @@ export function resultRowOf(result: Result, input: unknown): ResultRow {
   const known =
     'error' in result && (input ?? unknownInput) === unknownInput ? result.error.input : input;
   return {
-    result: 'value' in result ? { ...result, value: returnedValue(known, result.value) } : result,
+    ...('value' in result
+      ? { result: { ...result, value: returnedValue(known, result.value) }, stored: result.value }
+      : {
+          result: {
+            ...result,
+            error: { ...result.error, message: inPageTerms(result.error.message) },
+          },
+        }),
     input: describeCall(known) ?? known,
   };
 }
 
-/** On the page, a program's result is what it printed. */
-export const tableRowOf = ({ result, input }: ResultRow): TableRow =>
-  'error' in result
-    ? { input: shownInputOf(input), result }
-    : { input: shownInputOf(input), result: { ...result, value: resultSummaryOf(result.value) } };
+/** On the page, a program's result is what it printed. Without a value, an item's files stand in. */
+export function tableRowOf({ result, input, stored }: ResultRow): TableRow {
+  if ('error' in result) return { input: shownInputOf(input), result };
+  const paths = result.value === null ? writtenFilesOf(stored).map(([path]) => path) : [];
+  const value = paths.length > 0 ? paths.join(', ') : resultSummaryOf(result.value);
+  return { input: shownInputOf(input), result: { ...result, value } };
+}
 
 /** A row that holds no binary data, and only the beginning of long texts and lists. */
 export interface ShortRow extends TableRow {

@@ -188,6 +188,7 @@ export const specOf = (
   args,
   open: draft.open,
   reduce: draft.reduce,
+  ...(takesOption(draft.runtime, 'keepFiles') && { keepFiles: true }),
   ...(keepMs !== null && { expiresAt: new Date(now + keepMs) }),
 });
 

@@ -182,6 +182,7 @@ const programs = {
     reduce: fc.constantFrom(undefined, '\nexport default (all) => all\n'),
   },
   python: {
+    keepFiles: fc.constant(true),
     packages: fc.subarray(
       ['a', 'b'].map((name) => fakeWheel(`${name}-1.0-py3-none-any.whl`, { [`${name}.py`]: '' })),
     ),

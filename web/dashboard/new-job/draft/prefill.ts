@@ -109,6 +109,7 @@ export async function draftOfJob(
     expiresAt: lifeMs && roundedDays(lifeMs) * dayMs,
     runtime: undefined,
     open: undefined,
+    keepFiles: undefined,
   });
   const logsFileUse = layers?.some(({ kind }) => kind === 'meter') ?? false;
   const kept = { ...rest, ...(!(logsFileUse && layers?.length === 1) && { layers }) };

@@ -12,6 +12,8 @@ import { ResultFileList } from '../../downloads/result-file-list.tsx';
 import { Notice } from '../../shell/shell.tsx';
 import type { TrialResult } from '../../sources/trial-source.ts';
 import type { Reduction } from './use-trial.ts';
+import { splitEffects } from '../../../data/values/python/calls.ts';
+import { inPageTerms } from '../../formatting/page-terms.ts';
 
 export function TrialOutcome({
   tried,
@@ -41,10 +43,10 @@ export function TrialOutcome({
               ) : (
                 <details open={error.stack.startsWith('Traceback') || error.message.includes('\n')}>
                   <summary className="wrong">
-                    {error.name}: {error.message.split('\n', 1)[0]}
+                    {error.name}: {inPageTerms(error.message).split('\n', 1)[0]}
                   </summary>
                   {error.stack === '' && !error.message.includes('\n') ? null : (
-                    <pre tabIndex={0}>{errorText(error).slice(0, 4_000)}</pre>
+                    <pre tabIndex={0}>{inPageTerms(errorText(error)).slice(0, 4_000)}</pre>
                   )}
                 </details>
               )}
@@ -84,7 +86,7 @@ function Value({ value }: { value: unknown }) {
   return (
     <>
       {output === null ? (
-        <code className="tried-value">{formatInline(value, 240)}</code>
+        <code className="tried-value">{formatInline(splitEffects(value)[0], 240)}</code>
       ) : output.stdout.length === 0 ? null : (
         <pre tabIndex={0} className="tried-printed">
           {formatMultiline(output.stdout, 2_000)}

@@ -30,10 +30,29 @@ export function splitEffects(result: unknown): readonly [value: unknown, effects
 /** Effects that only the submitter needs, to judge the result or to resume. */
 const bookkeeping = new Set('drawn globbed listed missing outputs read uses variables'.split(' '));
 
+/** Whether these are the files of a job with `keepFiles`, which no client is obliged to save. */
+export const areKeptFiles = (effects: unknown): boolean =>
+  fieldOf(fieldOf(effects, 'outputs'), '0') === '.';
+
+/** The files that a result carries beside its value, by their paths. */
+export function writtenFilesOf(result: unknown): (readonly [path: string, content: Uint8Array])[] {
+  const effects = splitEffects(result)[1];
+  const written = fieldOf(effects, 'written');
+  return (Array.isArray(written) ? written : []).flatMap((entry: unknown) => {
+    const [path, content] = [fieldOf(entry, '1'), fieldOf(entry, '2')];
+    // An output that is a file has no path below it.
+    const name =
+      path || fieldOf(fieldOf(effects, 'outputs'), String(fieldOf(entry, '0'))) || 'file';
+    return typeof name === 'string' && content instanceof Uint8Array ? [[name, content]] : [];
+  });
+}
+
 /** The bare value, unless the result has effects that its reader could miss. */
 export function withoutBookkeeping(result: unknown): unknown {
   const [value, effects] = splitEffects(result);
-  return Object.keys(effects ?? {}).every((key) => bookkeeping.has(key)) ? value : result;
+  const isOptional =
+    areKeptFiles(effects) || Object.keys(effects ?? {}).every((key) => bookkeeping.has(key));
+  return isOptional ? value : result;
 }
 
 /** One call, or the several of a chunk. Undefined for an item that is not a call. */

@@ -24,11 +24,18 @@ const reports = [
 ].map(shortText);
 
 /** Returns the same bytes for results that differ only in their reports. */
-export function withoutReports(result: Uint8Array): Uint8Array {
+export const withoutReports = (result: Uint8Array): Uint8Array =>
+  unwrapped(result, comparedPiecesOf);
+
+/** Returns only what the item's code has returned. */
+export const returnedBytesOf = (result: Uint8Array): Uint8Array =>
+  unwrapped(result, (tree) => [tree.subarray(wrapper.length, endOfValue(tree, wrapper.length))]);
+
+function unwrapped(result: Uint8Array, piecesOf: (tree: Uint8Array) => Uint8Array[]): Uint8Array {
   try {
     const tree = pythonTreeOf(result);
     if (tree === undefined) return result;
-    const pieces = startsWith(tree, wrapper) ? comparedPiecesOf(tree) : [tree];
+    const pieces = startsWith(tree, wrapper) ? piecesOf(tree) : [tree];
     const length = pieces.reduce((sum, piece) => sum + piece.length, 0);
     return concatBytes([headerOf(0xc9, length), Uint8Array.of(pythonExtension), ...pieces]);
   } catch (error) {

@@ -202,6 +202,7 @@ const ownProgram = {
       items: v.exactOptional(natural),
       votes: v.exactOptional(v.literal(3)),
       portableMath: v.exactOptional(v.literal(true)),
+      keepFiles: v.exactOptional(v.literal(true)),
       runsOnce: v.exactOptional(v.literal(true)),
       ...localSettingsEntries,
     }),

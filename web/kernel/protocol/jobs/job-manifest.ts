@@ -220,6 +220,8 @@ export const jobManifestSchema = v.strictObject({
   votes: v.optional(v.picklist([2, 3])),
   /** The version of the rules for default integers, in a Python job (formats/job-rules.ts). */
   integers: v.optional(v.picklist([2, integersVersion])),
+  /** In a Python job: each result carries the files that its item wrote in the working folder. */
+  keepFiles: v.optional(v.literal(true)),
   /**
    * With 'adaptive': donors that the submitter trusts from earlier jobs. Their results need no
    * second vote.

@@ -13,6 +13,7 @@ type SemanticFields = Pick<
   JobManifest,
   'v' | 'createdAt' | 'redundancy' | 'rerun' | 'open' | 'timeZone' | 'locale' | 'votes' | 'math'
 > & {
+  readonly keepFiles?: true | undefined;
   readonly seed?: string | undefined;
   readonly input: { readonly items: number };
 };
@@ -33,6 +34,7 @@ export function semanticsOf(jobId: string, manifest: SemanticFields): Semantics 
     ...(former.seeded && { secretSeed: jobId }),
     ...(isRepeated && { votes: 3 }),
     ...(isRepeated && manifest.math === undefined && { portableMath: true }),
+    ...(manifest.keepFiles && { keepFiles: true }),
     ...(!open && { items: (rerun ?? input).items }),
   };
 }
@@ -58,6 +60,10 @@ function formerSemanticsOf(jobId: string, manifest: SemanticFields): Semantics {
  */
 export function reduceSemanticsOf(jobId: string, manifest: SemanticFields): Semantics {
   // Nobody repeats this step, so it keeps the browser's own numbers.
-  const { votes: _, portableMath: __, ...semantics } = semanticsOf(jobId, manifest);
+  const {
+    votes: _,
+    portableMath: __,
+    ...semantics
+  } = semanticsOf(jobId, { ...manifest, keepFiles: undefined });
   return { ...semantics, seed: hashOf(`lull reduce ${semantics.seed}`), runsOnce: true };
 }

@@ -56,6 +56,8 @@ export interface Semantics extends Partial<LocalSettings> {
   readonly votes?: 3;
   /** With `votes: 3`, unless the job is for one engine: all compute the same bits (worker/math). */
   readonly portableMath?: true;
+  /** The manifest's. */
+  readonly keepFiles?: true;
   /** A reduce step: the code is loaded and called only once. */
   readonly runsOnce?: true;
   /** A Python job from before the current rules for default integers (formats/job-rules.ts). */

@@ -5,6 +5,7 @@ import { pack, slicePacked, unpack, type Packed } from '../../lib/bytes/packed-l
 import { announcedIn } from '../../lib/verification/result-hash.ts';
 import { decodeResultBlob } from '../../formats/result-blob-codec.ts';
 import { encodeValue } from '../../lib/encoding/value-codec.ts';
+import { returnedBytesOf } from '../../lib/verification/without-reports.ts';
 import { itemMsDefault } from '../../limits.ts';
 import type { Check } from '../../protocol/contracts/executor.ts';
 import { isSharedData, sharedFilesOf } from '../../protocol/jobs/job-manifest.ts';
@@ -51,17 +52,20 @@ function runDepsOfComparison(
   deps: RunDeps,
 ): RunDeps {
   let results: (Packed | undefined)[] = [];
+  let keepsFiles = false;
   const pairOf = (item: number): Uint8Array => {
     const [a, b] = results.map(
       (values) => values && slicePacked(values, item - range[0], item - range[0] + 1).bytes,
     );
     if (a === undefined || b === undefined) return encodeValue(false);
-    return equalBytes(a, b) ? encodeValue(true) : concatBytes([pairHeader, a, b]);
+    if (equalBytes(a, b)) return encodeValue(true);
+    return concatBytes([pairHeader, ...(keepsFiles ? [a, b].map(returnedBytesOf) : [a, b])]);
   };
   return {
     ...deps,
     manifest: async (job) => {
       const manifest = await deps.manifest(job);
+      keepsFiles = manifest.keepFiles === true;
       const shared = sharedFilesOf(manifest).filter(isSharedData);
       // The seed is for items. With it, a comparator whose library draws an id at load would be
       // refused in the middle of the job.

@@ -29,9 +29,11 @@ class JobOutputs:
         return {**self.session.workspace.files, WORKSPACE_FILE: settings}
 
     def apply(self, job: str, index: int, effects: Effects) -> None:
-        if index in self._written or effects == NO_EFFECTS:
-            return
         workspace = self.session.workspace
+        # Nobody has to save the files of a job with `keepFiles`, which names its output ".".
+        is_optional = "." in effects.outputs and not workspace.outputs
+        if index in self._written or effects == NO_EFFECTS or is_optional:
+            return
         if not self.is_submitter:
             # Only the submitting process knows what was shared.
             effects = effects._replace(listed=(), globbed=())
@@ -54,11 +56,7 @@ class JobOutputs:
         self._written.add(index)
 
     def _check_collection(self, effects: Effects) -> None:
-        """Raises LullError if the `outputs=` paths differ in number or order from the submitter's.
-
-        It applies when a process uses `lull.job` to collect the results of a job that it did not
-        submit.
-        """
+        """Raises LullError if the `outputs=` of `lull.job` differ from the submitter's."""
         # Outputs are matched by position, so their names may differ from the submitter's.
         outputs, theirs = self.session.workspace.outputs, list(effects.outputs)
         ours = [os.path.basename(path) for path in outputs]
