@@ -14,7 +14,6 @@ import { useDerived } from './use-result-store.ts';
 
 interface PlotProps {
   readonly columns: readonly Column[];
-  /** In the order of their items. */
   readonly rows: readonly ShortRow[];
   readonly reading: boolean;
   /** The job's name, used in the names of saved figures. */
@@ -35,13 +34,12 @@ function* numbersOf(rows: readonly ShortRow[], column: Column): Steps<Float64Arr
 }
 
 function* chartOf(rows: readonly ShortRow[], over: Column, ys: readonly Column[]) {
-  const isByItem = over === indexColumn;
   const xOf = (row: ShortRow) => numberIn(over.cellOf(row));
-  const sorted = isByItem ? rows : yield* sortRows(rows, xOf, false);
+  const sorted = yield* sortRows(rows, xOf, false);
   const xs = yield* numbersOf(sorted, over);
   // The rows without an x are at the end.
   const x = xs.subarray(0, xs.findLastIndex((value) => !Number.isNaN(value)) + 1);
-  const kind = isByItem && x.length >= pointsMax ? 'line' : 'points';
+  const kind = over === indexColumn && x.length >= pointsMax ? 'line' : 'points';
   const series: PlotSeries[] = [];
   let isEmpty = true;
   for (const [i, column] of ys.entries()) {

@@ -198,7 +198,7 @@ function useGrid(
   );
   if (columns.some(({ id }, i) => chars[i] !== widest.get(id)))
     setWidest(new Map(columns.map(({ id }, i) => [id, chars[i]!])));
-  const indexPx = charPx * Math.max(4, count(items).length + 1);
+  const indexPx = charPx * (count(items).length + 3);
   const widths = chars.map((each) => charPx * each);
   const flexible = widths.map((px) => `minmax(${px}px, ${px}fr)`).join(' ');
   return {

@@ -32,7 +32,7 @@ export function SelectionDownload({
     });
   return (
     <>
-      <div className="actions sm">
+      <div className="results-download sm">
         <span className="mute">Download these rows</span>
         {kinds.map((kind) => (
           <button

@@ -4,7 +4,7 @@ import { decidedRows, type DecidedRows } from '../../../client/api/decided-range
 import type { Steps } from '../../shell/time-slices.ts';
 import type { ShortRow } from './result-row.ts';
 import type { Coverage, Demand, ResultStore } from './result-store.ts';
-import { filterRows, noFilter, type RowFilter } from './row-filter.ts';
+import { filterRows, type RowFilter } from './row-filter.ts';
 import { sortRows } from './sort-rows.ts';
 import { indexColumn, type Column } from './table-columns.ts';
 import { useDemand, useDerived } from './use-result-store.ts';
@@ -20,7 +20,7 @@ export const byIndex: Sorting = { column: indexColumn.id, descending: false };
 export interface Selection {
   /** The items of the table, in its order. */
   readonly items: DecidedRows;
-  /** The rows that pass the filter, in the order of their items; empty unless they were needed. */
+  /** The rows of those items; empty unless they were needed. */
   readonly rows: readonly ShortRow[];
   /** null if the table needs only the rows in view. */
   readonly coverage: Coverage | null;
@@ -41,33 +41,33 @@ export function useSelection(
   const isPlain = filter === null && sorting.column === byIndex.column && !needsRows;
   const all = isPlain ? undefined : demandOf(columns, filter, sorting);
   useDemand(store, { all });
-  function* select(): Steps<{ rows: ShortRow[]; sorted: ShortRow[] } | undefined> {
+  // The sort is the slower step. It comes first, so that typing a filter does not repeat it.
+  function* sort(): Steps<readonly ShortRow[] | undefined> {
     if (isPlain) return undefined;
-    const rows = yield* filterRows(store.rows(), filter ?? noFilter, columns);
+    const rows = Array.from(store.rows());
     const column = columns.find(({ id }) => id === sorting.column) ?? indexColumn;
-    if (column === indexColumn)
-      return { rows, sorted: sorting.descending ? rows.toReversed() : rows };
-    return { rows, sorted: yield* sortRows(rows, (row) => column.cellOf(row), sorting.descending) };
+    if (column === indexColumn) return sorting.descending ? rows.toReversed() : rows;
+    return yield* sortRows(rows, (row) => column.cellOf(row), sorting.descending);
   }
-  const { value, isCurrent } = useDerived(
-    select,
-    JSON.stringify([isPlain, filter, sorting]),
-    isPlain ? null : store.version,
-  );
+  const sorted = useDerived(sort, JSON.stringify([isPlain, sorting]), isPlain || store.version);
+  function* select(): Steps<readonly ShortRow[] | undefined> {
+    if (sorted.value === undefined || filter === null) return sorted.value;
+    return yield* filterRows(sorted.value, filter, columns);
+  }
+  const selected = useDerived(select, JSON.stringify(filter), sorted.value);
+  const rows = isPlain ? undefined : selected.value;
   const { decided } = store;
-  const sorted = isPlain ? undefined : value?.sorted;
   const items = useMemo((): DecidedRows => {
-    if (sorted !== undefined)
-      return { count: sorted.length, itemAt: (row) => sorted[row]!.result.index };
+    if (rows !== undefined) return { count: rows.length, itemAt: (row) => rows[row]!.result.index };
     const list = decidedRows(decided);
     const isReversed = isPlain && sorting.descending;
     return isReversed ? { ...list, itemAt: (row) => list.itemAt(list.count - 1 - row) } : list;
-  }, [sorted, decided, isPlain, sorting.descending]);
+  }, [rows, decided, isPlain, sorting.descending]);
   return {
     items,
-    rows: value?.rows ?? noRows,
+    rows: rows ?? noRows,
     coverage: all === undefined ? null : store.coverage(all),
-    isCurrent: isPlain || isCurrent,
+    isCurrent: isPlain || (sorted.isCurrent && selected.isCurrent),
   };
 }
 
