@@ -58,6 +58,12 @@ export class ExpiryClock {
     return this.#history.jumps[0]?.from ?? reading;
   }
 
+  /** The time of a store that has seen no jump. Nothing may be deleted by it. */
+  timeElsewhere(): number {
+    this.time();
+    return this.#history?.last ?? 0;
+  }
+
   /** Reads the clock, and returns the latest jump that it is waiting out. Not that of an upgrade. */
   pendingJump(): { from: number; to: number } | undefined {
     this.time();

@@ -28,13 +28,19 @@ export interface WeeksPlan {
   readonly services?: ServiceCatalogue;
 }
 
-/** Of the donor that never leaves, except for the traffic. */
+/** Of the donor that never leaves. */
 export interface DayReport {
   readonly storedBytes: number;
   readonly entriesOnDisk: number;
   /** Jobs, objects and releases. */
   readonly entriesInMemory: number;
-  readonly idleBytesPerSecond: number;
+}
+
+/** Of the whole network, on one evening. */
+interface IdleTraffic {
+  readonly bytesPerSecond: number;
+  /** A store has returned, and keeps what has expired for the others (`ExpiryClock`). */
+  readonly isStoreWaiting: boolean;
 }
 
 interface Expectation {
@@ -47,6 +53,8 @@ interface Expectation {
 export class WeeksRun {
   readonly violations: string[] = [];
   readonly days: DayReport[] = [];
+  readonly idleTraffic: IdleTraffic[] = [];
+  readonly #waitingStores = new Set<Tab>();
   readonly #draw: SeededRng;
   readonly #expectations = new Set<Expectation>();
   /** Yesterday's, so that a store that is away today has it. */
@@ -82,6 +90,7 @@ export class WeeksRun {
       await this.#visit(`submitter ${this.days.length % submitters}`, (tab) => this.#work(tab));
       if (this.days.length % 3 === 1) await this.#setWrongDate();
       await this.#visit(`reader ${this.#names++}`, ({ lull }) => this.#check(lull));
+      this.idleTraffic.push(await this.#measureIdleTraffic());
       this.days.push(await this.#measure());
       net.clock.skip(dayMs - (net.clock.wall() % dayMs));
     }
@@ -101,6 +110,10 @@ export class WeeksRun {
     await this.#net.setLimits([tab], { storageMiB });
     await this.#net.donate(tab);
     this.#donors.push(tab);
+    tab.kernel.bus.watch(blocksContract, 'usage', ({ clockJump }) => {
+      if (clockJump === undefined) this.#waitingStores.delete(tab);
+      else this.#waitingStores.add(tab);
+    });
   }
 
   /** One donor leaves, or is shut out. A newcomer takes its place, or the one that left yesterday. */
@@ -267,11 +280,18 @@ export class WeeksRun {
         this.violations.push(`day ${this.days.length}: ${due[at]!.what}: ${outcome}`);
   }
 
-  async #measure(): Promise<DayReport> {
+  async #measureIdleTraffic(): Promise<IdleTraffic> {
     const net = this.#net;
     await net.clock.advance(idleMs);
     const traffic = net.countTraffic();
     await net.clock.advance(idleMs);
+    return {
+      bytesPerSecond: Math.round((1_000 * traffic.bytes) / idleMs),
+      isStoreWaiting: this.#donors.some((donor) => this.#waitingStores.has(donor)),
+    };
+  }
+
+  async #measure(): Promise<DayReport> {
     const {
       storage,
       kernel: { bus },
@@ -287,7 +307,6 @@ export class WeeksRun {
       storedBytes: (await storage.estimate()).usedBytes,
       entriesOnDisk: keys.length,
       entriesInMemory: jobs.length + releases.length + (await keysIn('objects')).length,
-      idleBytesPerSecond: Math.round((1_000 * traffic.bytes) / idleMs),
     };
   }
 }

@@ -17,16 +17,20 @@ const plans = isSoak
 test.each(plans)(
   '$days days on $donors donors lose nothing, and their cost levels off within a month',
   async (plan) => {
-    const { violations, days } = await new WeeksRun('weeks', plan).run();
+    const { violations, days, idleTraffic } = await new WeeksRun('weeks', plan).run();
     expect(violations).toEqual([]);
+    if (plan.groupSize < oneGroup.groupSize) return;
+    // The ledger of a waiting store differs from the others', so each comparison goes into detail.
+    for (const [day, { bytesPerSecond, isStoreWaiting }] of idleTraffic.entries())
+      expect(bytesPerSecond, `the idle traffic of day ${day}`).toBeLessThan(
+        (isStoreWaiting ? 20 : 1.5) * idleTraffic[0]!.bytesPerSecond,
+      );
     if (plan.days < 28) return;
     // By then the first jobs have expired, or are overdue and make room.
     const [early, late] = [days.slice(17, 22), days.slice(-5)];
     for (const figure of Object.keys(days[0]!) as (keyof DayReport)[]) {
-      // Traffic has bursts on some evenings, early and late, so the quietest one shows its level.
-      const extreme = figure === 'idleBytesPerSecond' ? Math.min : Math.max;
-      const levelOf = (period: DayReport[]) => extreme(...period.map((day) => day[figure]));
-      expect(levelOf(late), `the level of ${figure}`).toBeLessThan(1.2 * levelOf(early));
+      const peakOf = (period: DayReport[]) => Math.max(...period.map((day) => day[figure]));
+      expect(peakOf(late), `the peak of ${figure}`).toBeLessThan(1.2 * peakOf(early));
     }
   },
 );

@@ -15,6 +15,8 @@ import type { Urgency } from '../../../protocol/contracts/blocks.ts';
 import { storesForOthers } from '../../../protocol/contracts/membership.ts';
 import { shardBundleType } from '../../../protocol/objects/shard-bundle.ts';
 import { jobKey } from '../../../protocol/objects/retention-record.ts';
+import type { Retention } from '../../../protocol/objects/retention.ts';
+import type { ExpiryClock } from '../../../runtime/expiry-clock.ts';
 import { Timer } from '../../../runtime/timer.ts';
 import type { ScopedBus } from '../../../service.ts';
 import { isSmall } from '../coding/layout.ts';
@@ -127,7 +129,7 @@ export class RepairScheduler {
 
   constructor(
     private readonly platform: Platform,
-    private readonly bus: ScopedBus,
+    private readonly bus: ScopedBus & { readonly expiryClock: ExpiryClock },
     private readonly store: SliceStore,
     private readonly memberView: MemberView,
     private readonly holdings: HoldingsSync,
@@ -347,7 +349,7 @@ export class RepairScheduler {
     const job = this.store.isEvictable(id) ? this.store.facts(id)?.job : undefined;
     const { overFairShare } = this.#context;
     const isWithinShare =
-      this.store.retentionOf(id).reason === 'overdue'
+      this.#retentionElsewhere(id).reason === 'overdue'
         ? () => false
         : job && ((allowedMiB: number) => !overFairShare(allowedMiB).has(jobKey(job)));
     return planRepair({ ...facts, urgency, isWithinShare }, this.holdings.of(id), this.#context);
@@ -545,8 +547,13 @@ export class RepairScheduler {
     this.#checkIn(id, refused.length > 0 ? 0 : freshMs);
   }
 
+  /** A store that has returned lets nothing expire for a while, but the receivers of copies do. */
+  #retentionElsewhere(id: ObjectId): Retention {
+    return this.store.retentionOf(id, this.bus.expiryClock.timeElsewhere());
+  }
+
   #factsOf(id: ObjectId): TrackedObject | undefined {
-    if (this.store.retentionOf(id).reason === 'expired') return undefined;
+    if (this.#retentionElsewhere(id).reason === 'expired') return undefined;
     const current = this.#facts.get(id);
     if (current !== undefined) return current;
     const manifest = this.store.manifest(id);

@@ -53,7 +53,7 @@ export class Reclaimer implements RetentionPolicy {
     private readonly fetchRetentionRecords: (subject: string) => Promise<void>,
   ) {}
 
-  retentionOf(origin: ObjectOrigin, id?: ObjectId): Retention {
+  retentionOf(origin: ObjectOrigin, id?: ObjectId, time = this.expiryClock.time()): Retention {
     const { job, by, type = '', expires, softExpiry } = origin;
     const file = isFile({ job, type }) ? id : undefined;
     const key = job ? jobKey(job) : file && by && retentionKey(by, file);
@@ -68,7 +68,7 @@ export class Reclaimer implements RetentionPolicy {
       heldUntil: holds.length > 0 ? Math.max(...holds.map((hold) => hold.expires)) : undefined,
       denial: this.blocklist.denialOf(origin, id)?.of,
     };
-    return retentionOf(facts, this.expiryClock.time());
+    return retentionOf(facts, time);
   }
 
   async lookUpRetention(origin: ObjectOrigin, id: ObjectId): Promise<Retention> {

@@ -12,7 +12,8 @@ export type ObjectOrigin = Partial<
 >;
 
 export interface RetentionPolicy extends EvictionDates {
-  retentionOf(origin: ObjectOrigin, id?: ObjectId): Retention;
+  /** `time` defaults to that of this store's `ExpiryClock`. */
+  retentionOf(origin: ObjectOrigin, id?: ObjectId, time?: number): Retention;
   /** The same, after asking other stores whether data that seems expired has been extended. */
   lookUpRetention(origin: ObjectOrigin, id: ObjectId): Promise<Retention>;
   /** Whether the job's uploads will not be completed. */

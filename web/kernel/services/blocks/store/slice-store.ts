@@ -103,7 +103,8 @@ export class SliceStore {
   overFairShare = (allowedBytes: number): Set<string> =>
     this.#occupancy.overFairShare(capacityOf(allowedBytes));
 
-  retentionOf = (id: ObjectId): Retention => this.releases.retentionOf(this.facts(id) ?? {}, id);
+  retentionOf = (id: ObjectId, time?: number): Retention =>
+    this.releases.retentionOf(this.facts(id) ?? {}, id, time);
   /** The keys of the jobs and files that would make room for this payer, in order. */
   victimsFor = (payer: Payer): string[] => this.#space.victimsFor(payer).map(({ key }) => key);
   objectsOf = (job: string): ObjectId[] => this.#catalog.objectsOf(job);
