@@ -223,7 +223,8 @@ const Row = memo(function Row({
           {job.manifest.rerun && <span className="mute sm"> rerun</span>}
           <span className="phone-only mute sm">
             {submitted}
-            {stored && <span className="nowrap"> · {stored}</span>}
+            {stored && ' · '}
+            <span className="nowrap">{stored}</span>
           </span>
         </Selectable>
       </td>

@@ -29,6 +29,7 @@ export function ProgressCard({
   const counts = shown ?? job.progress;
   const { committed, failed, computedLocally = 0, reused = 0 } = counts;
   const [done, items] = [doneCount(counts), totalCount(counts)];
+  const isUnknown = shown?.state === 'unknown';
   const isShared = hasLocalWork(job.progress);
   // A donor that still holds a part of an ended job is stopping.
   const claimed = hasEnded(job) || idle ? 0 : job.progress.running;
@@ -56,7 +57,7 @@ export function ProgressCard({
           <span className="mute">
             · {count(done)} of {plural(items, 'item')}
             {job.open ? ' so far' : ''} done{failed > 0 ? `, ${count(failed)} failed` : ''}
-            {shown?.state === 'unknown' ? ', when this browser last heard of it' : ''}
+            {isUnknown ? ', when this browser last heard of it' : ''}
             {claimed > 0
               ? ` · ${count(claimed)} handed out${runners > 0 ? ` to ${plural(runners, 'donor')}` : ''}`
               : ''}
@@ -97,7 +98,7 @@ export function ProgressCard({
             waiting
           </span>
         </div>
-        {mine && !hasEnded(job) && job.state !== 'uploading' ? (
+        {mine && !hasEnded(job) && job.state !== 'uploading' && !isUnknown ? (
           <CloseTabHint
             closable={job.closable}
             rest={
