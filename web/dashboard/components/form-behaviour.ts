@@ -3,7 +3,9 @@ import type { KeyboardEvent } from 'react';
 
 /** A key handler for a form that only its button may submit. */
 export function ignoreEnterInFields(event: KeyboardEvent): void {
-  if (event.key === 'Enter' && event.target instanceof HTMLInputElement) event.preventDefault();
+  // On a file input, Enter opens the picker.
+  const isField = event.target instanceof HTMLInputElement && event.target.type !== 'file';
+  if (event.key === 'Enter' && isField) event.preventDefault();
 }
 
 /** Opens the sections that have errors, and takes the user to the first error. */
