@@ -162,7 +162,7 @@ describe('samples', () => {
     const { key } = store.current();
     await open(store, 'Sample');
     store.change({ args: '1' }, key);
-    expect(store.current().draft.args).toBe('');
+    expect([store.current().draft.args, store.draftAt(key)?.args]).toEqual(['', '1']);
     expect(await switchTo(store, 'Mine')).toMatchObject({ args: '1' });
     await store.saved();
   });

@@ -68,9 +68,14 @@ export class DraftStore {
     return this.states.getState();
   }
 
+  /** The latest content of a draft that the form has shown; undefined if it has been deleted. */
+  draftAt(key: string): Draft | undefined {
+    return this.#withKey(key)?.draft;
+  }
+
   /** With `key`, it changes that draft even if the form has moved on to another. */
   change(part: Partial<Draft>, key = this.#shown.key): void {
-    void [...this.#open].find((open) => open.key === key)?.edit(part);
+    void this.#withKey(key)?.edit(part);
     this.#publish();
   }
 
@@ -215,6 +220,10 @@ export class DraftStore {
     } finally {
       if (this.#opening === own) this.cancelFill();
     }
+  }
+
+  #withKey(key: string): OpenDraft | undefined {
+    return [...this.#open].find((open) => open.key === key);
   }
 
   #blank(): OpenDraft {

@@ -52,7 +52,9 @@ export function useDraftEditing(key: string) {
     setMessage(null);
     try {
       const files = await chosen;
-      const { draft } = draftStore.current();
+      // Reading a folder takes time, in which the user may have gone to another draft.
+      const draft = draftStore.draftAt(key);
+      if (draft === undefined) return;
       const saved = await draftIfSaved(draft, files);
       if (saved !== undefined) return await fill(async () => saved);
       const { change: taken, message: text } = await importFiles(draft, files);
