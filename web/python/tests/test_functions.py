@@ -509,7 +509,7 @@ def test_a_change_that_would_outlive_its_item_is_refused(network, script, source
 
 
 def test_only_the_imports_of_the_function_itself_are_required(network, script):
-    source = "class M:\n def plot(self): import seaborn\ndef fn(x):\n import numpy\n return M"
+    source = "class M:\n def plot(self): import seaborn\ndef fn(x):\n import numpy\n return M.plot"
     lull.submit(script(source).fn, [1])
     assert "\n    import numpy\n    try:\n        import seaborn\n" in network.jobs[0]["code"]
 

@@ -9,6 +9,7 @@ import subprocess
 import sys
 import zipfile
 
+import dask
 import pytest
 from compare import assert_like_loop
 from eager_donors import ask_eagerly
@@ -24,6 +25,7 @@ FILES = {
         def connect(): return "SECRET-other-function"
     """,
     "passed.py": "GAMMA, TOKEN = 'CHOSEN-attribute', 'SECRET-passed-module'",
+    "vault.py": "KEY, NAME = 'SECRET-uncalled', 'CHOSEN-method'",
     "store.py": "import threading\nlock, TOKEN = threading.Condition(), 'SECRET-source'",
     "plugins/__init__.py": """
         import importlib
@@ -37,13 +39,26 @@ FILES = {
     "login.txt": "SECRET-path",
 }
 SCRIPT = """
-import os, pathlib, config, passed, plugins, store, tool
+import os, pathlib, config, passed, plugins, store, tool, vault
 from os import environ
 api_key = "SECRET-global"  # SECRET-neighbour
 delta, words = "CHOSEN-global", "an api_key among words"
 
-class Settings:
+class Base:
+    def sign_in(self, key=vault.KEY): return "SECRET-source-of-method"
+    def __hidden(self): return vault.NAME
+    def label(self): return self.__hidden()
+
+class Settings(Base):
     LABEL, KEY = "CHOSEN-class", "SECRET-class"
+    ACTIONS, HOME = {"read": lambda: vault.KEY}, pathlib.PurePath("SECRET-object")
+    class Nested:
+        KEY = "SECRET-nested"
+    def upload(self): return vault.KEY, self.KEY, self.Nested.KEY, self.sign_in()
+    @property
+    def token(self): return vault.KEY
+    @classmethod
+    def connect(cls): return vault.KEY
 
 def read(module): return module.GAMMA
 
@@ -55,15 +70,16 @@ def work(row):
     return (
         getattr(config, row["setting"]), getattr(config, f"rate_{row['n']}"), read(passed),
         globals()[row["name"]], Settings.LABEL, plugins.load("fast"), tool.NAME, len(words),
-        row["data"].read_text(), row["login"].name,
+        row["data"].read_text(), row["login"].name, row["model"].label(),
     )
 
-row = dict(n=1, setting="BETA", name="delta", data=pathlib.Path("data/a.txt"))
+row = dict(n=1, model=Settings(), setting="BETA", name="delta", data=pathlib.Path("data/a.txt"))
 row.update(login=pathlib.Path("login.txt"), others=[*pathlib.Path("data").iterdir()])
 row["entry"] = next(one for one in os.scandir() if one.name == "login.txt")
 """
 CHOSEN = {
     *("variable", "built-name", "attribute", "global", "class", "plugin", "package", "file"),
+    "method",
 }
 
 
@@ -187,13 +203,107 @@ def test_a_computed_name_finds_its_variable_and_no_other_is_sent(network, script
     assert "SECRET" not in " ".join(marks_in(network.jobs))
 
 
+CLASS_WITH_SECRET = """
+import config
+class Uploader:
+    def upload(self): return config.PASSWORD
+"""
+UNNAMED_CALLS = {
+    "an estimator": """
+from sklearn.model_selection import cross_val_score
+from sklearn.base import BaseEstimator
+class C(Uploader, BaseEstimator):
+    def fit(self, X, y): return self
+    def predict(self, X): return [len(config.BETA)] * len(X)
+fn = lambda x: cross_val_score(C(), [[0]] * 4, [1] * 4, cv=2, scoring="accuracy").tolist()""",
+    "a library's protocol": """
+import stepper
+class C(Uploader):
+    def on_step(self): return config.BETA
+fn = lambda x: stepper.run(C())""",
+    "a library's function as the job": """
+from stepper import run as fn
+class C(Uploader):
+    def on_step(self): return config.BETA
+items = [C()]""",
+    "a library's visitor": """
+import ast
+class C(Uploader, ast.NodeVisitor):
+    def visit_Name(self, node): return config.BETA
+fn = lambda x: C().visit(ast.Name(x))""",
+    "a visitor": """
+class C(Uploader):
+    def visit_str(self): return config.BETA
+fn = lambda x: getattr(C(), "visit_" + type(x).__name__)()""",
+    "an override": """
+import json
+class C(Uploader, json.JSONEncoder):
+    def default(self, value): return config.BETA
+fn = lambda x: json.dumps({1j}, cls=C)""",
+    "compiled code": """
+import numpy as np
+class C(Uploader):
+    def keys(self): return [config.BETA]
+    def __getitem__(self, key): return 1
+    def arctan(self): return 2
+fn = lambda x: (dict(C()), np.arctan(np.fromiter([C()], object)).tolist())""",
+    "a parsed command": """
+class C(Uploader):
+    def push(self): return config.BETA
+fn, items = lambda x: getattr(C(), x.split()[0])(), ["push 1"]""",
+    "a method caller": """
+import operator
+class C(Uploader):
+    def step(self): return config.BETA
+fn, items = operator.methodcaller("step"), [C()]""",
+    "a hook of pickle": """
+class C(Uploader):
+    def __hash__(self): return self.size
+    @property
+    def size(self): return len(config.BETA)
+known = {C()}
+fn = lambda x: len(known)""",
+}
+
+
+@pytest.mark.parametrize("case", UNNAMED_CALLS)
+def test_a_method_that_is_called_without_its_name_is_sent(scientific, script, install, case):
+    source = "def run(model): return _step(model)\ndef _step(model): return model.on_step()"
+    install("stepper", {"stepper/__init__.py": source})
+    main = script(CLASS_WITH_SECRET + UNNAMED_CALLS[case], {"config.py": FILES["config.py"]})
+    assert_like_loop(main.fn, getattr(main, "items", ["a"]))
+    assert "SECRET" not in " ".join(marks_in(scientific.jobs))
+
+
+def test_dask_sends_the_members_that_a_graph_names(received, script):
+    source = """
+class C(Uploader):
+    def step(self): return config.BETA
+    size = property(lambda self: 3)"""
+    main = script(CLASS_WITH_SECRET + source, {"config.py": FILES["config.py"]})
+    model = dask.delayed(main.C())
+    assert dask.compute(model.step(), model.size, scheduler="lull") == ("CHOSEN-variable", 3)
+    assert "SECRET" not in " ".join(marks_in(received()))
+
+
+@pytest.mark.parametrize("use", ["getattr(C(), x)()", "setattr(C(), x, 1)"])
+def test_a_string_that_may_be_a_donors_gets_no_method_sent(network, script, use):
+    source = "class C: upload = property(Uploader.upload, Uploader.upload)"
+    main = script(f"{CLASS_WITH_SECRET}{source}\nfn = lambda x: {use}", FILES)
+    with pytest.raises(lull.ItemError, match=r'Write C\.upload or "upload" in the function'):
+        lull.map(main.fn, ["upload"])
+    assert "SECRET" not in " ".join(marks_in(network.jobs))
+
+
 @pytest.mark.parametrize("front_end", [pool, executor])
 def test_later_calls_name_further_variables(open_gateway, script, front_end):
     source = """
         import config
-        class C: A, B = "a", "b"
+        class C:
+            A, B = "a", "b"
+            def lower(self): return self.B
         def fn(x): return getattr(config if len(x) > 1 else C, x, None)
-        def named(x): return C.B
+        def named(x): return C().lower()
     """
     main = script(source, {"config.py": FILES["config.py"]})
     with front_end() as map:
@@ -216,6 +326,13 @@ def test_going_through_a_module_is_refused_before_sending(open_gateway, script, 
     with pytest.raises(lull.LullError, match="only those that it names"), front_end() as map:
         map(main.fn, [0])
     assert not open_gateway.jobs
+
+
+def test_a_copy_of_the_environment_is_refused_before_sending(network, script):
+    main = script("import os\nconfig = {**os.environ, 'N': 1}\nfn = lambda x: config['N']")
+    with pytest.raises(lull.LullError, match="config has a copy of your environment"):
+        lull.map(main.fn, [0])
+    assert not network.jobs
 
 
 def test_a_name_that_cannot_be_foreseen_never_gets_the_default(network, script):

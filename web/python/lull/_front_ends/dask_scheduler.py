@@ -168,6 +168,8 @@ def _invocation_of(task: Any, dependencies: dict[Any, Any]) -> Invocation:
         function, args, kwargs = args[0], tuple(args[1]), dict(*filter(None, args[2:]))
     if isinstance(function, utils.methodcaller):
         return Invocation(operator.methodcaller(function.method, *args[1:], **kwargs), args[:1], {})
+    if function is getattr and [*map(type, task.args[1:])] == [str]:
+        return Invocation(operator.attrgetter(args[1]), args[:1], {})
     if isinstance(function, functools.partial) and _in_dask(function.func, "_swap"):
         return Invocation(function.args[0], args[::-1], {})
     return Invocation(function, args, kwargs)

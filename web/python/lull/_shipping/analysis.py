@@ -155,6 +155,8 @@ class Usage:
             self._add_call(node, optional)
         elif isinstance(node, ast.Constant) and isinstance(node.value, str):
             self.strings.add(node.value)
+        elif type(node).__name__ == "MatchClass":
+            self.chains[("", *vars(node)["kwd_attrs"])] = None
         elif isinstance(node, ast.Compare) and getattr(node.left, "attr", "") == "errno":
             self.has_error_number |= bool(re.search(r"\b\d", ast.unparse(node.comparators[0])))
         yield from ast.iter_child_nodes(node)

@@ -17,8 +17,6 @@ import typing
 from typing import Any, Callable
 
 from lull._base.modules import is_standard_module
-from lull._shipping.parts import walk_parts
-from lull._shipping.source import nested_code
 from lull._shipping.steps import Step
 from lull._values.instances import has_type
 from lull._values.registry import UnsupportedValue
@@ -93,25 +91,6 @@ def class_attributes(cls: type) -> dict[str, Any]:
         for name, value in vars(cls).items()
         if name not in _DERIVED_NAMES and not _is_generated(cls, name, value)
     }
-
-
-def unnamed_data(cls: type, is_own: Callable[[str], bool]) -> list[str]:
-    """Returns the names of the texts and containers in a class that its own methods do not use."""
-    bases = [one for one in cls.__mro__ if one.__module__ not in ("builtins", "abc", "typing")]
-    used = {"_fields", "_field_defaults", *vars(cls).get("__dataclass_fields__", ())}
-    for member in (member for base in bases for member in vars(base).values()):
-        for _, code in walk_parts(member) if has_type(member, METHOD_TYPES) else ():
-            if type(code) is types.FunctionType:
-                names = {name for one in nested_code(code.__code__) for name in one.co_names}
-                has_class = type(member) is classmethod or names & {"type", "__class__"}
-                lists_class = has_class and names & {"vars", "__dict__"}
-                used |= {"dir"} if lists_class else names
-                break
-    # A library may read any attribute of its subclasses.
-    if used & {"dir", "getmembers"} or not all(is_own(base.__module__) for base in bases):
-        return []
-    data = (name for name, one in vars(cls).items() if type(one) in (str, bytes, dict, list, tuple))
-    return [name for name in data if name not in used and not name.endswith("__")]
 
 
 def _is_generated(cls: Any, name: str, value: Any) -> bool:

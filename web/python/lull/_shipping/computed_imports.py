@@ -72,9 +72,7 @@ class ComputedImports:
                     yield path, file
 
     def _matches_of_literals(self, sources: Callable[[], Iterable[str]]) -> _Modules:
-        arguments = re.split(r"[\s=,]", " ".join(sys.argv[1:]))
-        written = set(arguments).union(*map(_literals_in, sources()))
-        names = (one for one in written if one in self._lookups.strings)
+        names = (one for one in written_strings(sources()) if one in self._lookups.strings)
         found = (self._matches(one) for one in sorted(names) if _MODULE_NAME.fullmatch(one))
         return {name: place for modules in found for name, place in modules.items()}
 
@@ -93,6 +91,11 @@ class ComputedImports:
     def _folders(self) -> list[pathlib.Path]:
         folders = (pathlib.Path(os.path.abspath(folder)) for folder in sys.path)
         return [folder for folder in folders if is_own_path(str(folder / "module.py"))]
+
+
+def written_strings(sources: Iterable[str]) -> set[str]:
+    """Returns the strings in the user's sources and command line, which no donor has chosen."""
+    return set(re.split(r"[\s=,]", " ".join(sys.argv[1:]))).union(*map(_literals_in, sources))
 
 
 @functools.lru_cache(256)

@@ -246,6 +246,9 @@ class Loader(ClassLoader, ViewLoader):
         # this class only repeats calls that have succeeded on a donor.
         return (lambda *_: sys.exit(message)) if is_callable else object()
 
+    def unsent_property(self, placeholder: Any) -> property:
+        return property(placeholder, placeholder, placeholder, "")
+
     def recreate(
         self, variable: tuple[Any, int, str], path: Any, kind: str, message: str, is_callable: bool
     ) -> Any:

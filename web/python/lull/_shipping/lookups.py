@@ -7,14 +7,17 @@ import collections
 import functools
 import re
 from collections.abc import Container, Iterator
-from typing import Any
+from typing import Any, Callable
 
+from lull._shipping.members import names_used_by
 from lull._shipping.ordering import DEFINITION_TYPES
 from lull._shipping.parts import parts_of
 from lull._values.instances import has_type
 
-_LOOKUPS = {"getattr", "hasattr", "attrgetter", "methodcaller", "vars", "__dict__", "format"}
+_CALLING_LOOKUPS = {"getattr", "setattr", "attrgetter", "methodcaller", "eval", "exec", "eval()"}
+_LOOKUPS = {*_CALLING_LOOKUPS, "hasattr", "vars", "__dict__", "format"}
 _RESPELLINGS = ("strip", "upper", "lower", "title", "capitalize")
+_has_affix = re.compile(r"[^\W_]_|_[^\W_]|[^\W_]{3}").search
 
 
 class Lookups:
@@ -27,6 +30,8 @@ class Lookups:
         """The forms of the names that the code builds, such as "rate_*" for `f"rate_{kind}"`."""
         self.words: set[str] = set()
         """The functions and attributes that the code mentions, such as "getattr"."""
+        self.library_code: dict[int, Any] = {}
+        """The libraries' functions and classes that the job uses, which may call its methods."""
         self.unscanned: list[object] = []
         """The job's values whose strings are not known yet. Large ones are slow to scan."""
         self._strings: dict[str, None] = {}
@@ -38,7 +43,7 @@ class Lookups:
 
     @property
     def computes_names(self) -> bool:
-        return self.evaluates or not self.words.isdisjoint(_LOOKUPS)
+        return not self.words.isdisjoint(_LOOKUPS)
 
     def scan(self, items: object) -> None:
         """Sets `strings` to the possible parts of names in the job's values and in `items`."""
@@ -48,6 +53,19 @@ class Lookups:
 
     def may_build(self, name: str) -> bool:
         return name in self.strings or any(self.completes(one, name) for one in self.templates)
+
+    def may_call(self, name: str, written: Callable[[], Container[str]]) -> bool:
+        """Whether the code, or a library that it uses, may find a method by a name in a string.
+
+        A string in the job may be a donor's result, so it counts only if it is in `written` too.
+        """
+        if any(name in names_used_by(one) for one in self.library_code.values()):
+            return True
+        forms = [*self.templates, *(f"{one}*" for one in self.names if one.endswith("_"))]
+        is_built = any(_template_pattern(one).fullmatch(name) for one in filter(_has_affix, forms))
+        is_given = name in self.strings or f"{name}()" in self.strings
+        is_possible = not self.words.isdisjoint(_CALLING_LOOKUPS)
+        return is_possible and (is_built or (is_given and name in written()))
 
     def completes(self, template: str, name: str) -> bool:
         """Whether `name` results from filling in the template with strings of the job or digits."""
@@ -61,6 +79,9 @@ class Lookups:
             parts += re.findall(r"\w+", " ".join(texts))
         elif self.words & {"attrgetter", "format", "split"}:
             parts += re.findall(r"\b\w+(?=\.\w)|(?<=\.)\w+", " ".join(texts))
+        if self.words & {"split", "partition", "re"}:
+            # The code may parse commands, whose words name methods but no variables.
+            parts += [f"{word}()" for word in set(re.findall(r"\w+", " ".join(texts)))]
         # The code may apply several of them, as in `name.strip().upper()`.
         for method in filter(self.words.__contains__, _RESPELLINGS):
             parts += {getattr(one, method)() for one in parts}.difference(parts)

@@ -12,6 +12,7 @@ import functools
 import importlib
 import importlib.util
 import inspect
+import operator
 import os
 import pathlib
 import random
@@ -24,19 +25,20 @@ from typing import Any, Callable
 from lull._base.errors import is_lull_module, notify
 from lull._base.generators import default_generators
 from lull._base.modules import SCRIPT_MODULES, is_own_module, is_own_path
-from lull._shipping.analysis import Usage
+from lull._shipping.analysis import Usage, words_in
 from lull._shipping.definition import parse_if_valid
 from lull._shipping.lookups import Lookups
 from lull._shipping.ordering import LoadOrder
 from lull._shipping.requirements import Requirements
 from lull._shipping.steps import Lazy, Step
-from lull._values.instances import has_type
+from lull._values.instances import attributes_of, has_type
 
 _IMPORT_SYSTEM_NAMES = {
     *("__annotate__", "__annotations__", "__builtins__", "__cached__", "__loader__"),
     *("__name__", "__package__", "__path__", "__spec__", "__warningregistry__"),
 }
 _FLAG_TYPES = (type(None), bool)
+_TEMPLATE_FIELD = re.compile(r"\.(\w+)(?=[}:!.[]|[(| ][^{}\n]*[}%]})")
 _ZONE_KEY = re.compile(r"UTC|[A-Z][a-z]+(/[A-Z][\w+-]{1,30}){1,2}|US/[A-Z][a-z]+")
 
 
@@ -203,7 +205,7 @@ class Namespaces:
         lookups.words.update(*usage.chains, usage.listed)
         lookups.templates |= usage.templates
         lookups.unscanned.append(usage.strings)
-        names = {*filter(str.isidentifier, usage.strings), *re.findall(r"\.(\w+)[}:!.[]", strings)}
+        names = {*filter(str.isidentifier, usage.strings), *_TEMPLATE_FIELD.findall(strings)}
         for root, *rest in usage.chains:
             # The attributes of a module that the code names say nothing about other objects.
             names.update(rest[has_type(roots.get(root), types.ModuleType) :])
@@ -239,6 +241,7 @@ class Namespaces:
                 self._requirements.certain.add(start.__name__.partition(".")[0])
             value = self._resolve(start, path, into)
             self._note_generator(value)
+            self.note_library_code(value)
             if has_type(value, types.ModuleType) and not self.is_own(value.__name__):
                 into += _named_submodules(value.__name__, usage)
             if has_type(value, type) and type(value) in copyreg.dispatch_table:
@@ -294,6 +297,18 @@ class Namespaces:
             # The module itself is passed around, as in getattr(models, name).
             steps += self.pass_around(value)
         return value
+
+    def note_library_code(self, value: Any) -> None:
+        """Records a value through which a library may use the members of the user's classes."""
+        if type(value) in (operator.attrgetter, operator.methodcaller):
+            create, arguments = value.__reduce__()
+            # A method's arguments may be a donor's results.
+            count = 1 if type(value) is operator.methodcaller else None
+            self.lookups.names |= words_in(" ".join(getattr(create, "args", arguments)[:count]))
+        is_code = has_type(value, (type, types.FunctionType)) or type(value).__name__ == "ufunc"
+        for code in [value if is_code else type(value), attributes_of(value).get("__wrapped__")]:
+            if code is not None and not self.is_own(getattr(code, "__module__", "numpy")):
+                self.lookups.library_code[id(code)] = code
 
     def _note_generator(self, value: Any) -> None:
         is_method = has_type(value, (types.MethodType, types.BuiltinMethodType))

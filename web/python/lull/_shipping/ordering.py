@@ -78,7 +78,7 @@ class LoadOrder:
 
 
 def _rank(value: Any, depth: int = 3) -> int:
-    if has_type(value, DEFINITION_TYPES):
+    if has_type(value, (*DEFINITION_TYPES, classmethod, staticmethod, property)):
         return _CODE
     if is_own_module(str(type(value).__module__)):
         return _INSTANCES

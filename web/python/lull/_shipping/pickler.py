@@ -20,7 +20,7 @@ from typing import Any, Callable, NamedTuple
 from lull._base.errors import LullError, is_lull_module, warn
 from lull._base.generators import is_generator
 from lull._base.modules import SCRIPT_MODULES
-from lull._shipping.analysis import Usage, called_in_formulas, global_names
+from lull._shipping.analysis import Usage, called_in_formulas, global_names, words_in
 from lull._shipping.classes import (
     METHOD_TYPES,
     annotations_of,
@@ -31,13 +31,13 @@ from lull._shipping.classes import (
     enum_text_step,
     member_attributes,
     registration_steps,
-    unnamed_data,
 )
 from lull._shipping.compiled_state import import_name, reduce_compiled
-from lull._shipping.computed_imports import ComputedImports
+from lull._shipping.computed_imports import ComputedImports, written_strings
 from lull._shipping.definition import parse_definition, parse_if_valid
 from lull._shipping.loader import CLIENT_CLASSES
 from lull._shipping.local_limits import LocalLimits
+from lull._shipping.members import private_members
 from lull._shipping.namespaces import Namespaces, unnamed_message
 from lull._shipping.ordering import DEFINITION_TYPES, LoadOrder, Variable
 from lull._shipping.parts import walk_parts
@@ -54,6 +54,7 @@ from lull._shipping.unsendable import (
     default_reduction,
     needs_processes,
     placeholder_step,
+    refuse_environment,
     refuse_shared_state,
 )
 from lull._shipping.wrappers import reduce_wrapper
@@ -129,7 +130,7 @@ class JobPickler(pickle.Pickler):
         self._sendable: dict[int, Any] = {}
         self._paths: dict[int, dict[int, tuple[str, ...]]] = {}
         self._code: dict[int, _Code] = {}
-        self._filled: set[int] = set()
+        self._filled, self._method_names = set[int](), set[str]()
         self._called: set[int] = set()
         """The ids of the functions that are certain to be called by the job's main function."""
         self._undefined: list[Any] = []
@@ -202,6 +203,8 @@ class JobPickler(pickle.Pickler):
 
         This is the only hook that pickle calls for floats and sets.
         """
+        if type(value) is dict and self._is_shared:
+            refuse_environment(value)
         if self.is_stable and type(value) in (set, frozenset):
             return self._sets.substitute(value)
         return (nan_key(value, {}) or self.number(value)) if is_nan(value) else None
@@ -352,6 +355,7 @@ class JobPickler(pickle.Pickler):
         is_code = isinstance(value, type) or inspect.isroutine(value)
         is_certain = value is self._entry or not (is_code and self.order.trail)
         self.requirements.add_library(import_name(module), is_certain=is_certain)
+        self.namespaces.note_library_code(value)
 
     def _reduce_definition(self, value: Any) -> Any:
         module = value.__module__
@@ -466,10 +470,16 @@ class JobPickler(pickle.Pickler):
             found.reader = reader
             steps += found.pass_around(sys.modules[name])
         found.reader = None
+        if self.reads_arguments:
+            lookups.scan(items)
+        sources = functools.partial(script_sources, self.file_aliases, found.is_own)
+        written = functools.cache(lambda: words_in(" ".join(written_strings(sources()))))
+        methods = self._method_names & found.withheld.keys()
+        called = {name for name in methods if lookups.may_call(name, written)}
+        steps += found.release(called | (methods & lookups.names))
         if not self.reads_arguments:
             return steps
-        lookups.scan(items)
-        steps += found.release([*filter(lookups.may_build, found.withheld)])
+        steps += found.release([*filter(lookups.may_build, found.withheld.keys() - methods)])
         # Code that goes through `globals()` usually picks names by their start.
         picks = "startswith" in lookups.words or lookups.evaluates
         starts = tuple(one for one in lookups.names if picks and re.fullmatch(r"\w*[^_]_", one))
@@ -479,7 +489,6 @@ class JobPickler(pickle.Pickler):
                     steps += found.bind(scope, [name])
                 elif found.is_for_donors:
                     steps += found.mark_unsent(scope, name)
-        sources = functools.partial(script_sources, self.file_aliases, found.is_own)
         for path, file in self._computed_imports.new_files(sources, found.own_modules):
             steps += found.offer(path, file)
         return steps
@@ -499,16 +508,14 @@ class JobPickler(pickle.Pickler):
         if self.is_stable:
             data.pop("__firstlineno__", None)
         methods = {k: data.pop(k) for k, v in list(data.items()) if has_type(v, METHOD_TYPES)}
-        self._withhold_attributes(cls, data)
+        # Placeholders keep the order of vars(cls), whichever attribute loads first.
+        first = {**dict.fromkeys(name for name in data if name[:1] != "_"), **methods}
+        for name in private_members(cls, self.namespaces.is_own) if self._is_shared else ():
+            if name in {**data, **methods} and (placeholder := self._withhold(cls, name)):
+                first[name], _ = placeholder, data.pop(name, None)
         data["__annotations__"] = annotations_of(cls, self.namespaces.is_own)
-        steps: list[Any] = [
-            dataclass_step(cls, self.namespaces.is_own),
-            enum_text_step(cls),
-            # Placeholders keep the order of vars(cls), whichever attribute loads first.
-            Step(
-                "set_attributes", cls, {**dict.fromkeys(k for k in data if k[:1] != "_"), **methods}
-            ),
-        ]
+        steps: list[Any] = [dataclass_step(cls, self.namespaces.is_own), enum_text_step(cls)]
+        steps.append(Step("set_attributes", cls, first))
         for member in cls.__members__.values() if issubclass(cls, enum.Enum) else ():
             steps += self._assign(member, member_attributes(member))
         steps += self._assign(cls, data)
@@ -520,17 +527,26 @@ class JobPickler(pickle.Pickler):
             steps.append(self.order.defer(None, step))
         return steps
 
-    def _withhold_attributes(self, cls: type, data: dict[str, Any]) -> None:
-        """Replaces the texts and containers in a class that no code names with placeholders."""
+    def _withhold(self, cls: type, name: str) -> Step | None:
+        """Returns a placeholder for a class's member, unless it is a number or code names it."""
 
-        def send(name: str) -> list[Any]:
+        def send() -> list[Any]:
             self.unsent_attributes.discard((id(cls), name))
-            return self._assign(cls, {name: vars(cls)[name]} if name in vars(cls) else {})
+            steps = self._assign(cls, {name: vars(cls)[name]} if name in vars(cls) else {})
+            enter = Lazy(lambda: self.order.enter(_own_variable(cls)))
+            return [enter, *steps, Lazy(self.order.leave)]
 
-        for name in unnamed_data(cls, self.namespaces.is_own) if self._is_shared else ():
-            if name in data and self.namespaces.withholds(name, functools.partial(send, name)):
-                self.unsent_attributes.add((id(cls), name))
-                data[name] = Step("placeholder", unnamed_message(cls.__name__, name), False)
+        kind, spelling = type(vars(cls)[name]), re.sub(r"^_[^_]\w*?(?=__\w)", "", name)
+        if kind in (type(None), bool, int, float) or not self.namespaces.withholds(spelling, send):
+            return None
+        self.unsent_attributes.add((id(cls), name))
+        if kind not in (str, bytes, dict, list, tuple):
+            self._method_names.add(spelling)
+        step = Step(
+            "placeholder", unnamed_message(cls.__name__, spelling), hasattr(kind, "__get__")
+        )
+        # Merely reading or assigning a property would run its code.
+        return Step("unsent_property", step) if hasattr(kind, "__set__") else step
 
     def _assign(self, target: Any, attributes: dict[str, Any]) -> list[Any]:
         return [

@@ -5,6 +5,7 @@ from __future__ import annotations
 import copyreg
 import functools
 import inspect
+import os
 import pickle
 import threading
 import types
@@ -50,6 +51,11 @@ def refuse_shared_state(value: object) -> None:
         raise UnsupportedValue(
             f"is {kind}, which donors cannot share. Pass and return plain values"
         )
+
+
+def refuse_environment(value: dict[Any, Any]) -> None:
+    if "PATH" in value and len(value.keys() & os.environ.keys()) > max(len(os.environ) / 2, 3):
+        raise UnsupportedValue("has a copy of your environment. Pass only the values that it needs")
 
 
 def default_reduction(value: Any) -> Any:

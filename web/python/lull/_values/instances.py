@@ -123,7 +123,7 @@ def _slots(cls: type) -> dict[str, Any]:
         for base in reversed(cls.__mro__)
         if "__slots__" in vars(base)
         for name, member in vars(base).items()
-        if isinstance(member, types.MemberDescriptorType)
+        if type(member) is types.MemberDescriptorType
     }
 
 
