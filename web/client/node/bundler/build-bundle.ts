@@ -112,7 +112,7 @@ export async function buildBundle(
     sizes.set(path, (await stat(asset)).size);
   }
 
-  const isPruned = unused.finalize();
+  const isPruned = unused.finalize(collector && allCode);
   if (unused.refusal !== undefined) throw badInput(unused.refusal);
   const shims = collector ? globalShimsFor(allCode) : [];
   if (Object.keys(assets).length > 0) shims.push('fetch.ts');

@@ -89,6 +89,18 @@ test.each([
   expect(await (await defaultOf(code))('a')).toEqual(expected);
 });
 
+test.each([
+  'class C { toJSON() { return a; } } export default () => JSON.parse(JSON.stringify(new C()));',
+  'class C { on_a() { return a; } } export default (key) => new C()[`on_${key}`]();',
+  'class C { get b() { return a; } } export default () => { const { b } = new C(); return b; };',
+  "import call from 'caller'; class C { step() { return a; } } export default () => call(new C());",
+])('a method that is called without its name stays in the bundle: %s', async (text) => {
+  await write('inner.mjs', "export const a = 'text';");
+  await write('node_modules/caller/index.js', 'module.exports = (one) => one.step();');
+  const { code } = await sent('calls.mjs', `import { a } from './inner.mjs'; ${text}`);
+  expect((await defaultOf(code))('a')).toBe('text');
+});
+
 test('a computed name is refused if it could reach text that no code names', async () => {
   await write('keys.mjs', "export const beta = 3, token = 'secret';");
   const lookUp = 'export default (name) => config[name];';

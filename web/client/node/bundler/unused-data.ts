@@ -3,35 +3,19 @@
 // is taken apart.
 import { basename } from 'node:path';
 import type { Plugin } from 'rolldown';
+import { importsIn, keyOf, type Import, type Path } from './imported-paths.ts';
 import { isInNodeModules } from './packages.ts';
-import {
-  applyEdits,
-  isSourceFile,
-  nameOf,
-  nodesOf,
-  parse,
-  replace,
-  stringOf,
-  type AnyNode,
-  type Edit,
-} from './syntax.ts';
-
-/** The keys that lead from a module's exports to a value of which code may read everything. */
-type Path = readonly string[];
-
-interface Import {
-  readonly source: string;
-  readonly paths: readonly Path[];
-  /** The name under which the code has the module's namespace. */
-  readonly namespace?: string;
-}
+import { applyEdits, isSourceFile, nameOf, nodesOf, parse, replace, stringOf } from './syntax.ts';
+import type { AnyNode, Edit } from './syntax.ts';
+import { withoutUncalledMethods } from './uncalled-methods.ts';
 
 const mayImport = /\b(?:import|from|require)\b/;
 
 /** Bundle once with `plugin`, call `finalize`, and bundle again if it says so. */
 export class UnusedData {
   readonly #texts = new Map<string, string>();
-  readonly #imports = new Map<string, Import[]>();
+  /** The file that each import leads to, by the importing file and the specifier. */
+  readonly #files = new Map<string, string>();
   readonly #pruned = new Map<string, string>();
   /** Why the module cannot be sent, once `finalize` has run. */
   refusal: string | undefined;
@@ -39,7 +23,7 @@ export class UnusedData {
   constructor(private readonly entry: string) {}
 
   get plugin(): Plugin {
-    const [texts, imports, pruned] = [this.#texts, this.#imports, this.#pruned];
+    const [texts, files, pruned] = [this.#texts, this.#files, this.#pruned];
     return {
       name: 'lull:unused-data',
       async transform(code, id) {
@@ -47,21 +31,29 @@ export class UnusedData {
         if (pruned.has(id)) return { code: pruned.get(id)!, map: null };
         if (texts.has(id)) return undefined;
         texts.set(id, code);
-        for (const one of isSourceFile(id) && mayImport.test(code)
-          ? importsIn(parse(code, id))
-          : []) {
-          const file = (await this.resolve(one.source, id))?.id ?? '';
-          imports.set(file, [...(imports.get(file) ?? []), one]);
-        }
+        for (const { source } of importsOf(id, code))
+          files.set(`${id}\0${source}`, (await this.resolve(source, id))?.id ?? '');
         return undefined;
       },
     };
   }
 
-  /** Returns whether the next bundle will lack something. */
-  finalize(): boolean {
-    for (const [file, text] of this.#texts) {
-      const imports = this.#imports.get(file);
+  /**
+   * Returns whether the next bundle will lack something. `jobCode` is the first bundle of a job.
+   * Other code keeps its methods, since callers choose an app's by name.
+   */
+  finalize(jobCode: string | undefined): boolean {
+    const stripped = jobCode === undefined ? [] : withoutUncalledMethods(this.#texts, jobCode);
+    for (const [file, text] of stripped) this.#pruned.set(file, text);
+    const texts = new Map([...this.#texts, ...stripped]);
+    const importers = new Map<string | undefined, Import[]>();
+    for (const [importer, text] of texts)
+      for (const one of importsOf(importer, text)) {
+        const file = this.#files.get(`${importer}\0${one.source}`);
+        importers.set(file, [...(importers.get(file) ?? []), one]);
+      }
+    for (const [file, text] of texts) {
+      const imports = importers.get(file);
       if (file === this.entry || imports === undefined) continue;
       const paths = imports.flatMap((one) => one.paths);
       const prune = file.endsWith('.json') ? pruneJson : isSourceFile(file) && pruneModule;
@@ -78,65 +70,13 @@ export class UnusedData {
   }
 }
 
+const importsOf = (file: string, text: string): Import[] =>
+  isSourceFile(file) && mayImport.test(text) ? importsIn(parse(text, file)) : [];
 const isWhole = (path: Path) => path.length === 0;
 const below = (paths: readonly Path[], key: string): Path[] =>
   paths.filter((path) => isWhole(path) || path[0] === key).map((path) => path.slice(1));
 /** JSON and CommonJS are their own default export. */
 const ofValue = (paths: readonly Path[]): Path[] => [...paths, ...below(paths, 'default')];
-const keyOf = (key: AnyNode, isComputed: boolean) =>
-  !isComputed && key.type === 'Identifier' ? key.name : stringOf(key);
-
-function importsIn(program: AnyNode): Import[] {
-  const parents = new Map(nodesOf(program));
-  const variables = [...parents.keys()].filter(({ type }) => type.endsWith('Identifier'));
-  // A variable of the same name in another scope only adds paths.
-  const readsOf = (variable: AnyNode): Path[] =>
-    variables
-      .filter((use) => 'name' in use && use.name === nameOf(variable) && !isName(use))
-      .flatMap((use) => pathsFrom(use));
-  const isName = (node: AnyNode) => {
-    const parent = parents.get(node)!;
-    if (parent.type === 'MemberExpression') return parent.property === node && !parent.computed;
-    if (parent.type === 'VariableDeclarator') return parent.id === node;
-    return /^(?:Import\w*Specifier|TSTypeQuery)$/.test(parent.type);
-  };
-  const pathsFrom = (node: AnyNode, isModule = false): Path[] => {
-    const parent = parents.get(node)!;
-    if (parent.type === 'MemberExpression' && parent.object === node) {
-      const key = keyOf(parent.property, parent.computed);
-      return key === undefined ? [[]] : pathsFrom(parent).map((path) => [key, ...path]);
-    }
-    if (parent.type !== 'VariableDeclarator') return [[]];
-    const isExported = parents.get(parents.get(parent)!)!.type === 'ExportNamedDeclaration';
-    if (isModule && !isExported && parent.id.type === 'Identifier') return readsOf(parent.id);
-    return pathsInto(parent.id);
-  };
-  return [...parents].flatMap(([node, parent]): Import[] => {
-    const isRequire = node.type === 'CallExpression' && nameOf(node.callee).endsWith('require');
-    const source = stringOf(isRequire ? node.arguments[0] : 'source' in node ? node.source : null);
-    if (source === undefined) return [];
-    if (isRequire) return [{ source, paths: pathsFrom(node, true) }];
-    if (parent.type === 'AwaitExpression') return [{ source, paths: pathsFrom(parent, true) }];
-    if (node.type !== 'ImportDeclaration') return [{ source, paths: [[]] }];
-    return node.specifiers.map((one) => {
-      const paths = readsOf(one.local);
-      if (one.type === 'ImportNamespaceSpecifier')
-        return { source, paths, namespace: one.local.name };
-      const name = one.type === 'ImportSpecifier' ? keyOf(one.imported, false)! : 'default';
-      return { source, paths: paths.map((path) => [name, ...path]) };
-    });
-  });
-}
-
-function pathsInto(pattern: AnyNode): Path[] {
-  if (pattern.type !== 'ObjectPattern') return [[]];
-  return pattern.properties.flatMap((one) => {
-    const key = one.type === 'Property' ? keyOf(one.key, one.computed) : undefined;
-    return one.type === 'Property' && key !== undefined
-      ? pathsInto(one.value).map((path) => [key, ...path])
-      : [[]];
-  });
-}
 
 /** An inherited method, such as `valueOf`, gives access to the whole object. */
 const readsAll = (paths: readonly Path[]) =>
