@@ -94,17 +94,12 @@ export async function loadProgram(
     if (!acceptedVersions.includes(wheel)) packages.push(await files.add(wheel));
   const program = { runtime, code, reduce, shared, packages, programs: {}, places };
   if (runtime !== 'python') return program;
-  const { files: modules, libraries } = await pythonImportsOf(
-    command.code,
-    `${code}\n${reduce ?? ''}`,
-    shared,
-    files,
-  );
+  const sent = await pythonImportsOf(command.code, code, reduce ?? '', shared, files);
   return {
     ...program,
-    code: code + (workspace?.code ?? ''),
-    shared: { ...shared, ...modules },
-    libraries,
+    code: sent.code + (workspace?.code ?? ''),
+    shared: { ...shared, ...sent.files },
+    libraries: sent.libraries,
     acceptedVersions,
   };
 }

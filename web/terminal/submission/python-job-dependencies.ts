@@ -12,8 +12,11 @@ import {
   type PackageIndex,
   type PythonProgram,
 } from './local-python.ts';
+import { withoutComments, withoutUnused } from './unused-python.ts';
 
 export interface PythonImports {
+  /** The job's own code, without what it does not use. */
+  readonly code: string;
   /**
    * The modules beside the job's file that it imports, directly or not, by their paths in the job.
    */
@@ -26,20 +29,29 @@ export interface PythonImports {
 export async function pythonImportsOf(
   file: string,
   code: string,
+  reduce: string,
   shared: Readonly<Record<string, File>>,
   inputFiles: InputFiles,
 ): Promise<PythonImports> {
   const onDisk = (path: string) => join(dirname(file), path);
-  const { imports, files } = await importsOf(code, {
+  const read = async (path: string) => shared[path]?.text() ?? readFile(onDisk(path), 'utf8');
+  const { imports, files } = await importsOf(`${code}\n${reduce}`, {
     has: (path) => Object.hasOwn(shared, path) || pathExists(onDisk(path)),
-    text: async (path) => shared[path]?.text() ?? readFile(onDisk(path), 'utf8'),
+    text: read,
   });
-  const added = await Promise.all(
-    files.map(
-      async (path) => [path, shared[path] ?? (await inputFiles.add(onDisk(path)))] as const,
-    ),
-  );
-  return { files: Object.fromEntries(added), libraries: imports.map(({ module }) => module) };
+  const modules = await Promise.all(files.map(async (path) => ({ path, text: await read(path) })));
+  const own = [code, reduce].map((text) => ({ path: '', text }));
+  const [used = code, , ...texts] = withoutUnused([...own, ...modules]);
+  const added = files.map(async (path, at) => {
+    if (shared[path]) return [path, shared[path]] as const;
+    const whole = await inputFiles.add(onDisk(path));
+    // The text was read as UTF-8, and its first lines may declare another encoding.
+    if (/^(?:.*\n)?#.*coding[:=](?!\s*utf-?8)/i.test(texts[at]!)) return [path, whole] as const;
+    const { name, type, lastModified } = whole;
+    return [path, new File([withoutComments(texts[at]!)], name, { type, lastModified })] as const;
+  });
+  const libraries = imports.map(({ module }) => module);
+  return { code: used, files: Object.fromEntries(await Promise.all(added)), libraries };
 }
 
 /**

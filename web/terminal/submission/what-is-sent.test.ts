@@ -21,17 +21,45 @@ const files = {
     export const connect = () => 'SECRET-function';
     export default { rate: 'CHOSEN-property', password: 'SECRET-property' };`,
   'old.cjs': "module.exports = { gamma: 'CHOSEN-commonjs', token: 'SECRET-commonjs' };",
-  'job.mjs': `import settings from './settings.json' with { type: 'json' };
+  'vault.mjs': "export const key = 'SECRET-uncalled', label = 'CHOSEN-method';",
+  'model.ts': `import * as vault from './vault.mjs';
+    class Base { signIn(key: string = vault.key) { return 'SECRET-source-of-method'; } }
+    export class Model extends Base {
+      static TOKEN = 'SECRET-static';
+      get label() { return this.#read(); }
+      #read() { return vault.label; }
+      async upload() { return [vault.key, Model.TOKEN, this.signIn()]; }
+    }`,
+  'vault.py': "KEY = 'SECRET-uncalled'  # SECRET-comment\nLABEL: str = 'CHOSEN-method'\n",
+  'job.py': `import vault
+TOKEN = {'user': 'SECRET-own-constant'}
+class Model:
+    PASSWORD = 'SECRET-class'
+    def label(self): return vault.LABEL
+    def upload(self):
+        return vault.KEY, self.PASSWORD
+def run(row): return Model().label()
+if __name__ == '__main__':
+    Model().upload(TOKEN, 'SECRET-main-block')
+`,
+  'job.mjs': `import { Model } from './model.ts';
+    import settings from './settings.json' with { type: 'json' };
     import config, { beta } from './config.mjs';
     import old from './old.cjs';
     const { db: { name } } = settings;
-    export default (row) => row.n ? process.env.PLANTED : [name, beta, config.rate, old.gamma];`,
+    export default (row) => row.n ? process.env.PLANTED : [name, beta, config.rate, old.gamma, new Model().label];`,
   'data/a.txt': 'CHOSEN-file',
   'data/.env': 'SECRET-hidden-file',
   'data/.git/config': 'SECRET-hidden-folder',
   'login.txt': 'SECRET-named-file',
 };
-const ofCode = ['CHOSEN-field', 'CHOSEN-export', 'CHOSEN-property', 'CHOSEN-commonjs'];
+const ofCode = [
+  'CHOSEN-field',
+  'CHOSEN-export',
+  'CHOSEN-property',
+  'CHOSEN-commonjs',
+  'CHOSEN-method',
+];
 
 let folder: string;
 const pathOf = (name: string) => join(folder, name);
@@ -81,6 +109,12 @@ test('lull map sends what the module uses, and no file that a cell names', async
       pathOf('data'),
     ),
   ).toEqual(new Set([...ofCode, 'CHOSEN-file']));
+});
+
+test('lull map sends what a Python file uses of itself and of its modules', async () => {
+  expect(await marksOfCommand('map', pathOf('job.py'), '--table', 'rows.csv')).toEqual(
+    new Set(['CHOSEN-method']),
+  );
 });
 
 test.each([
