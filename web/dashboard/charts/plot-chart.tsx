@@ -42,6 +42,8 @@ export function PlotChart(props: PlotChartProps) {
   useEffect(() => {
     drawn.current = { ...layoutOf(latest.current), props: latest.current };
     chart.current?.setData(dataOf(drawn.current));
+    // The range of positions never changes, so uPlot would keep the labels of the earlier data.
+    chart.current?.redraw(false, true);
   }, [x, series, shape]);
   useEffect(() => {
     const element = host.current!;
