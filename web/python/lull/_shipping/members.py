@@ -33,7 +33,7 @@ def private_members(cls: type, is_own: Callable[[str], bool]) -> list[str]:
         used.update(vars(base) if is_library else ())
         for member in vars(base).values():
             for function in _functions_in(member):
-                names = _names_in(function.__code__)
+                names = _names_used_by(function.__code__)
                 used |= names if is_library else set()
                 has_class = type(member) is classmethod or names & {"type", "__class__"}
                 lists = names & {"dir", "getmembers", *("vars", "__dict__") * bool(has_class)}
@@ -68,7 +68,7 @@ def names_used_by(root: Any) -> set[str]:
             if isinstance(one, type):
                 pending += [*one.__mro__, *vars(one).values()]
                 continue
-            own, scope = _names_in(one.__code__), one.__globals__
+            own, scope = _names_used_by(one.__code__), one.__globals__
             names |= own - scope.keys()
             found = [scope[name] for name in sorted(own & scope.keys())]
             modules = [vars(module) for module in found if type(module) is types.ModuleType]
@@ -82,6 +82,6 @@ def _functions_in(value: object) -> list[Any]:
     return [part for _, part in parts if type(part) is types.FunctionType]
 
 
-def _names_in(code: types.CodeType) -> set[str]:
+def _names_used_by(code: types.CodeType) -> set[str]:
     words = (word for one in nested_code(code) for word in (*one.co_names, *one.co_consts))
     return {word for word in words if type(word) is str and word.isidentifier()}
