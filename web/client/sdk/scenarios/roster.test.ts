@@ -82,7 +82,7 @@ test('a donor that becomes six times slower is named within 30 s, and no other i
   await net.clock.advance(30_000);
   const before = (await rosterOf(net)).machines.slice(1);
   expect(before.map(({ speed }) => Math.round(speed!))).toEqual([1, 1, 1]);
-  expect(before.every(({ items }) => items > 0)).toBe(true);
+  expect(before.every(({ items }) => items! > 0)).toBe(true);
 
   const slow = net.tabs[3]!;
   slowTab = slow.name;

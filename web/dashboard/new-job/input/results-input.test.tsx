@@ -40,8 +40,8 @@ test("a click on a job's page makes its results the input, and says what is skip
   await page.shows('2 results of first');
   await page.part('list', 'First results').shows('#2 { handle: "@ada", big: 2n, none: NaN }');
   await page.shows(skipped);
-  // The draft is saved and read back, as after a reload.
-  draftStore.change(draftFromText(draftToText(draftStore.current().draft, true)));
+  // The draft is saved as a file, and opened again.
+  draftStore.change(draftFromText(draftToText(draftStore.current().draft)));
   expect(await submit(page)).toEqual(values);
   await page.shows(skipped);
 });
