@@ -4,6 +4,7 @@ import type { AppInfo } from '../../client/api/app-types.ts';
 import { useWallClock } from '../shell/use-wall-clock.ts';
 import { PeerName, Pill } from '../components/widgets.tsx';
 import { TableHead } from '../components/table-head.tsx';
+import { useHeldRows } from '../components/use-held.ts';
 import { useSnapshot } from '../shell/deps.ts';
 import { Link } from '../shell/router.tsx';
 import { formatDateTime } from '../formatting/date-time.ts';
@@ -37,6 +38,10 @@ export function AppTable({
   action?: (info: AppInfo) => ReactNode;
 }) {
   const now = useWallClock();
+  const [rows, ref, classOf] = useHeldRows(
+    apps.toSorted((a, b) => b.createdAt - a.createdAt),
+    ({ id }) => id,
+  );
   return (
     <table className="apps">
       <TableHead
@@ -48,34 +53,32 @@ export function AppTable({
           action ? { unseen: 'Actions' } : ['Started', 'wide'],
         ]}
       />
-      <tbody>
-        {apps
-          .toSorted((a, b) => b.createdAt - a.createdAt)
-          .map((info) => (
-            <tr key={info.id}>
-              <td>
-                <Link to={`/apps/${info.id}`} className="job-name">
-                  {info.name}
-                </Link>
-              </td>
-              <td>
-                <AppStatusPill info={info} />
-              </td>
+      <tbody ref={ref}>
+        {rows.map((info) => (
+          <tr key={info.id} className={classOf(info)}>
+            <td>
+              <Link to={`/apps/${info.id}`} className="job-name">
+                {info.name}
+              </Link>
+            </td>
+            <td>
+              <AppStatusPill info={info} />
+            </td>
+            <td className="mute wide">
+              <AppOwnerName info={info} />
+            </td>
+            <td className="mute wide">
+              {info.members.length} of {info.replicas}
+            </td>
+            {action ? (
+              <td className="num">{action(info)}</td>
+            ) : (
               <td className="mute wide">
-                <AppOwnerName info={info} />
+                {formatDateTime(info.createdAt, Math.max(now, info.createdAt))}
               </td>
-              <td className="mute wide">
-                {info.members.length} of {info.replicas}
-              </td>
-              {action ? (
-                <td className="num">{action(info)}</td>
-              ) : (
-                <td className="mute wide">
-                  {formatDateTime(info.createdAt, Math.max(now, info.createdAt))}
-                </td>
-              )}
-            </tr>
-          ))}
+            )}
+          </tr>
+        ))}
       </tbody>
     </table>
   );

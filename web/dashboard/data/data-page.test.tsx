@@ -164,6 +164,14 @@ test('files are listed ten to a page, the last to expire first, and apart from j
   await page.shows('11 – 11 of 11');
   expect(table.text.match(/file \d+/g)).toEqual(['file 10']);
   await page.part('table', 'Code and input of my jobs').shows('triple.mjs');
+
+  fireEvent.pointerMove(await table.find('link', 'file 10.'));
+  await table.shows('file 10.');
+  const expiresAt = new Date(net.clock.wall() + 15 * 86_400_000);
+  await net.settle(net.tabs[0]!.lull.put(Uint8Array.of(11), { name: 'file 11.', expiresAt }));
+  await page.shows('11 – 12 of 12');
+  // Without the pointer, the new file would come first and push the others down.
+  expect(table.text.match(/file \d+/g)).toEqual(['file 10', 'file 11']);
 });
 
 test('the code of a job that is named after its file has one extension', async () => {

@@ -16,6 +16,7 @@ import { pathOfObject, objectDisplayName, splitName } from '../formatting/object
 import { useWallClock } from '../shell/use-wall-clock.ts';
 import { mediaTypeLabel } from './storage-messages.ts';
 import { TableHead } from '../components/table-head.tsx';
+import { useHeldRows } from '../components/use-held.ts';
 
 const pageRows = 10;
 
@@ -30,8 +31,8 @@ export function ObjectTable({
   selection?: Selection;
 }) {
   const now = useWallClock();
-
-  const { first, end, pager } = usePager(objects.length, pageRows);
+  const [rows, ref, classOf] = useHeldRows(objects, ({ id }) => id);
+  const { first, end, pager } = usePager(rows.length, pageRows);
   return (
     <>
       <table className="objects" aria-label={label}>
@@ -44,9 +45,15 @@ export function ObjectTable({
             { unseen: 'Actions', className: 'object-actions' },
           ]}
         />
-        <tbody>
-          {objects.slice(first, end).map((object) => (
-            <Row key={object.id} object={object} now={now} selection={selection} />
+        <tbody ref={ref}>
+          {rows.slice(first, end).map((object) => (
+            <Row
+              key={object.id}
+              className={classOf(object)}
+              object={object}
+              now={now}
+              selection={selection}
+            />
           ))}
         </tbody>
       </table>
@@ -56,10 +63,12 @@ export function ObjectTable({
 }
 
 function Row({
+  className,
   object,
   now,
   selection,
 }: {
+  className: string | undefined;
   object: ObjectInfo;
   now: number;
   selection: Selection | undefined;
@@ -72,7 +81,7 @@ function Row({
   const target = { id: object.id, name, type: object.type, size: object.size };
   return (
     <>
-      <tr>
+      <tr className={className}>
         <td className="object-name">
           <Selectable
             id={object.id}

@@ -3,6 +3,7 @@ import { bytes, count, plural } from '../../data/text/format.ts';
 import { nameOf } from '../../kernel/lib/identity/generated-names.ts';
 import { usePager } from '../components/pager.tsx';
 import { TableHead } from '../components/table-head.tsx';
+import { useHeldRows } from '../components/use-held.ts';
 import { useSnapshot } from '../shell/deps.ts';
 import type { OwnerSum } from './storage-messages.ts';
 
@@ -20,7 +21,8 @@ export function OwnerTotals({
   actionFor?: (sum: OwnerSum) => ReactNode;
 }) {
   const self = useSnapshot((snapshot) => snapshot.self?.identity);
-  const { first, end, pager } = usePager(sums.length, pageRows);
+  const [rows, ref, classOf] = useHeldRows(sums, ({ by }) => by);
+  const { first, end, pager } = usePager(rows.length, pageRows);
   return (
     <>
       <table className="sums" aria-label={`${heading} each user`}>
@@ -33,9 +35,9 @@ export function OwnerTotals({
             ...(actionFor ? [{ unseen: 'Actions', className: 'num' }] : []),
           ]}
         />
-        <tbody>
-          {sums.slice(first, end).map((sum) => (
-            <tr key={sum.by}>
+        <tbody ref={ref}>
+          {rows.slice(first, end).map((sum) => (
+            <tr key={sum.by} className={classOf(sum)}>
               <td className="nowrap">{sum.by === self ? 'you' : nameOf(sum.by)}</td>
               <td className="num wide">{count(sum.objects)}</td>
               <td className="num">{bytes(sum.heldHereBytes)}</td>

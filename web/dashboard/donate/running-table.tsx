@@ -5,6 +5,7 @@ import { bytes, count, duration, formatItemRange } from '../../data/text/format.
 import type { Running } from '../../kernel/protocol/contracts/executor.ts';
 import { Purpose } from '../components/job-purpose.tsx';
 import { TableHead } from '../components/table-head.tsx';
+import { useInUse } from '../components/use-held.ts';
 import { EmptyState, PeerName, SegmentedBar } from '../components/widgets.tsx';
 import { JobDialog } from '../moderation/job-dialog.tsx';
 import { useJobSummary, useNow, useSnapshot } from '../shell/deps.ts';
@@ -33,10 +34,10 @@ function useListedJobs(running: readonly Running[], isInUse: boolean): readonly 
 export function RunningTable() {
   const running = useSnapshot((snapshot) => snapshot.running);
   const now = useNow(1_000, running.value.length > 0);
-  const [isHovered, setHovered] = useState(false);
+  const [isInUse, ref] = useInUse();
   const [viewedId, setViewedId] = useState<string | null>(null);
   const viewedJob = useJobSummary(viewedId);
-  const listed = useListedJobs(running.value, isHovered || viewedJob !== undefined);
+  const listed = useListedJobs(running.value, isInUse || viewedJob !== undefined);
   if (listed.length === 0) {
     return (
       <EmptyState title="No job is running in this tab.">
@@ -47,11 +48,7 @@ export function RunningTable() {
     );
   }
   return (
-    <div
-      className="scroll"
-      onPointerEnter={() => setHovered(true)}
-      onPointerLeave={() => setHovered(false)}
-    >
+    <div className="scroll" ref={ref}>
       <table>
         <TableHead
           columns={[

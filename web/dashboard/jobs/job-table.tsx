@@ -13,6 +13,7 @@ import { FilterField } from '../components/filter-field.tsx';
 import { RerunWarning } from '../components/rerun-warning.tsx';
 import { JobStateBadge, PeerName, Pill } from '../components/widgets.tsx';
 import { TableHead } from '../components/table-head.tsx';
+import { useHeldRows } from '../components/use-held.ts';
 import { Link } from '../shell/router.tsx';
 import { bytes, count, duration, rate, formatTimeLeft } from '../../data/text/format.ts';
 import { formatDateTime } from '../formatting/date-time.ts';
@@ -58,15 +59,20 @@ export function JobTable({
   const [state, setState] = useHistoryState<StateFilter>(`${list} state`, 'all');
   const [sorting, setSorting] = useHistoryState<JobSorting | null>(`${list} sorting`, null);
   const now = useWallClock();
-  const matching = useMemo(() => sortJobs(filterJobsByName(jobs, filter)), [jobs, filter])
-    .map((job) => {
+  const named = useMemo(() => sortJobs(filterJobsByName(jobs, filter)), [jobs, filter]).map(
+    (job) => {
       const storedBytes = stored?.[job.id];
       return { job, storedBytes, status: statusOf(job, { storedBytes }) };
-    })
-    .filter(stateFilters[state]);
-  const rows = sorting === null ? matching : sortJobsBy(matching, sorting);
-  const found = rows.map(({ job }) => job);
-  const { first, end, pager, turn } = usePager(found.length, pageRows, `${list} page`);
+    },
+  );
+  const matching = named.filter(stateFilters[state]);
+  const [rows, ref, classOf] = useHeldRows(
+    sorting === null ? matching : sortJobsBy(matching, sorting),
+    ({ job }) => job.id,
+    { view: JSON.stringify([filter, state, sorting]), all: named },
+  );
+  const found = rows.filter((row) => classOf(row) === undefined).map(({ job }) => job);
+  const { first, end, pager, turn } = usePager(rows.length, pageRows, `${list} page`);
   const selection = useSelection(found);
   return (
     <div className="stack">
@@ -121,23 +127,24 @@ export function JobTable({
               },
             }}
           />
-          <tbody>
-            {found.length === 0 ? (
+          <tbody ref={ref}>
+            {rows.length === 0 ? (
               <tr>
                 <td colSpan={7} className="mute">
                   No job matches the filter.
                 </td>
               </tr>
             ) : null}
-            {rows.slice(first, end).map(({ job, status, storedBytes }) => (
+            {rows.slice(first, end).map((row) => (
               <Row
-                key={job.id}
-                job={job}
-                {...status}
+                key={row.job.id}
+                className={classOf(row)}
+                job={row.job}
+                {...row.status}
                 from={from}
                 now={now}
-                storedBytes={storedBytes}
-                isSelected={selection.ids.has(job.id)}
+                storedBytes={row.storedBytes}
+                isSelected={selection.ids.has(row.job.id)}
                 select={from ? undefined : selection.select}
               />
             ))}
@@ -192,6 +199,7 @@ function Toolbar({
  * identity.
  */
 const Row = memo(function Row({
+  className,
   job,
   from,
   now,
@@ -200,6 +208,7 @@ const Row = memo(function Row({
   select,
   ...shown
 }: DisplayStatus & {
+  className: string | undefined;
   job: JobSummary;
   from: boolean;
   now: number;
@@ -214,7 +223,7 @@ const Row = memo(function Row({
   const left = items - done - shown.lost;
   const isCounted = shown.state !== 'loading' && shown.state !== 'unknown';
   return (
-    <tr>
+    <tr className={className}>
       <td>
         <Selectable id={job.id} name={job.manifest.name} isSelected={isSelected} select={select}>
           <Link to={`/jobs/${job.id}`} className="job-name" title={job.manifest.name}>

@@ -1,3 +1,4 @@
+import { fireEvent } from '@testing-library/dom';
 import { expect, test } from 'vitest';
 import { TestNetwork, tripleIn } from '../../client/sdk/testing/test-network.ts';
 import { showsRows } from '../testing/page-content.ts';
@@ -101,6 +102,38 @@ test('jobs are sorted by a column, and filtered by their state, also after Back'
   await page.find('heading', 'run 5.');
   history.back();
   await lists(5, 10);
+});
+
+test.each([
+  ['pointer', (link: HTMLElement) => fireEvent.pointerMove(link)],
+  ['focus', (link: HTMLElement) => link.focus()],
+])('rows keep their places under the %s, until the user sorts or leaves', async (_, reachFor) => {
+  const net = await TestNetwork.open('held', { groups: 1, size: 1 });
+  const [first, second] = [await net.map(1, { name: 'b.' }), await net.map(1, { name: 'c.' })];
+  await net.map(1, { name: 'd.' });
+  const list = openPage(net, net.tabs[0]!, '/jobs').part('region', 'Your jobs');
+  const lists = (expected: string, selector = 'tr') =>
+    list.eventually(() => {
+      const links = [...document.querySelectorAll(`${selector} .job-name`)];
+      expect(links.map(({ textContent }) => textContent).join('')).toBe(expected);
+    });
+  await lists('b.c.d.');
+  reachFor(await list.find('link', 'c.'));
+  await lists('b.c.d.');
+  await net.settle(first.cancel());
+  await list.shows('cancelled');
+  await net.settle(second.delete());
+  await net.map(1, { name: 'a.' });
+  await lists('b.c.d.a.');
+  await lists('c.', 'tr.gone');
+
+  reachFor(await list.find('link', 'd.'));
+  await list.click('Job');
+  await lists('a.b.d.');
+  await net.map(1, { name: 'c.' });
+  await lists('a.b.d.c.');
+  reachFor(await list.find('button', 'Job'));
+  await lists('a.b.c.d.');
 });
 
 test('an imported identity without jobs is told that they may be in another network', async () => {

@@ -2,6 +2,7 @@ import { memo, type ReactNode } from 'react';
 import type { GroupId } from '../../kernel/lib/ids.ts';
 import { groupNameOf } from '../../kernel/lib/identity/generated-names.ts';
 import { plural } from '../../data/text/format.ts';
+import { useHeld } from '../components/use-held.ts';
 import { PeerName, Pill, type Tone } from '../components/widgets.tsx';
 import { useSnapshot } from '../shell/deps.ts';
 import type { NetworkEvent } from '../sources/network-history.ts';
@@ -18,14 +19,14 @@ const timeOf = new Intl.DateTimeFormat('en-GB', { timeStyle: 'medium' });
 
 /** Memoised, because the page around it is drawn several times a second. */
 export const HistoryCard = memo(function HistoryCard() {
-  const history = useSnapshot((snapshot) => snapshot.networkHistory);
+  const [history, ref] = useHeld(useSnapshot((snapshot) => snapshot.networkHistory));
   const lines = history.flatMap(linesOf).toSorted((a, b) => b.at - a.at);
   return (
     <section className="card stack" aria-label="History">
       <h2>History since this tab was opened</h2>
       {/* oxlint-disable-next-line jsx-a11y/no-noninteractive-tabindex -- the keyboard must be able to scroll it */}
       <div className="history-list" role="group" aria-label="Events, the latest first" tabIndex={0}>
-        <ol>
+        <ol ref={ref}>
           {lines.map(({ at, word, tone, text }, i) => (
             <li key={lines.length - i}>
               <time dateTime={new Date(at).toISOString()} title={new Date(at).toLocaleString()}>

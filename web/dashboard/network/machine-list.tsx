@@ -5,6 +5,7 @@ import type { Roster, RosterMachine } from '../../kernel/protocol/contracts/rost
 import { FilterField } from '../components/filter-field.tsx';
 import { usePager } from '../components/pager.tsx';
 import { TableHead } from '../components/table-head.tsx';
+import { useHeldRows } from '../components/use-held.ts';
 import { PeerName, Pill } from '../components/widgets.tsx';
 import { formatDateTime } from '../formatting/date-time.ts';
 import { hasNamesake } from '../formatting/namesakes.ts';
@@ -54,10 +55,12 @@ export const MachineList = memo(function MachineList({
       rowFilters[filter](row) &&
       (text === '' || matches(row, text, hasNamesake(names, row.identity))),
   );
-  const rows = sortRows(
+  const sorted = sortRows(
     filter === 'All' && text === '' ? withoutOldDepartures(found) : found,
     order,
   );
+  const view = JSON.stringify([text, filter, order]);
+  const [rows, ref, classOf] = useHeldRows(sorted, ({ key }) => key, { view, all });
   const { first, end, pager } = usePager(rows.length, pageRows);
   const filterLabels = Object.fromEntries(
     Object.entries(rowFilters).map(([name, keeps]) => [
@@ -99,13 +102,14 @@ export const MachineList = memo(function MachineList({
             ]}
             sorting={{ labels: Object.keys(sortKeys), by: order, onSort }}
           />
-          <tbody>
+          <tbody ref={ref}>
             {rows.slice(first, end).map((row) => (
               <Row
                 key={row.key}
                 row={row}
                 now={now}
-                isChosen={row.key === chosen}
+                className={classOf(row)}
+                isChosen={row.machine?.peer === chosen}
                 onSelect={onSelect}
               />
             ))}
@@ -113,9 +117,9 @@ export const MachineList = memo(function MachineList({
         </table>
       </div>
       {pager}
-      {rows.length === found.length ? null : (
+      {sorted.length === found.length ? null : (
         <p className="sm mute">
-          {plural(found.length - rows.length, 'earlier departure is', 'earlier departures are')}{' '}
+          {plural(found.length - sorted.length, 'earlier departure is', 'earlier departures are')}{' '}
           under Left.
         </p>
       )}
@@ -132,18 +136,19 @@ export const MachineList = memo(function MachineList({
 interface RowProps {
   readonly row: MachineRow;
   readonly now: number;
+  readonly className: string | undefined;
   readonly isChosen: boolean;
   readonly onSelect: (peer: string) => void;
 }
 
-function Row({ row, now, isChosen, onSelect }: RowProps) {
+function Row({ row, now, className, isChosen, onSelect }: RowProps) {
   const { identity, machine, browser, items, mayHaveMore } = row;
   const notes = [
     machine?.self && 'you',
     machine && machine.tabs > 1 && `${machine.tabs} tabs`,
   ].filter(Boolean);
   return (
-    <tr className={isChosen ? 'chosen' : machine === undefined ? 'mute' : undefined}>
+    <tr className={className ?? (isChosen ? 'chosen' : machine === undefined ? 'mute' : undefined)}>
       <td>
         {machine === undefined ? (
           <PeerName identity={identity} />

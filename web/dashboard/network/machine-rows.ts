@@ -7,6 +7,7 @@ import { lastMoveOf, type NetworkHistory } from '../sources/network-history.ts';
 import { departedOf, unobservedMs, type Sighting } from '../sources/roster-changes.ts';
 
 export interface MachineRow extends Pick<Sighting, 'identity' | 'browser'> {
+  /** A machine keeps it when it leaves, unless another one has the same identity. */
   readonly key: string;
   /** The display name, or else the generated one. */
   readonly label: string;
@@ -30,9 +31,10 @@ export function rowsOf(
 ): MachineRow[] {
   const seenAt = new Map(sightings.map(({ identity, at }) => [identity, at]));
   const labelOf = ({ identity }: Pick<Sighting, 'identity'>) => names[identity] ?? nameOf(identity);
+  const peerOf = new Map(roster.machines.map(({ identity, peer }) => [identity, peer]));
   const present = roster.machines.map((machine) => ({
     ...machine,
-    key: machine.peer,
+    key: peerOf.get(machine.identity) === machine.peer ? machine.identity : machine.peer,
     label: labelOf(machine),
     machine,
     seenAt: machine.state === 'not responding' ? (seenAt.get(machine.identity) ?? 0) : Infinity,

@@ -393,6 +393,27 @@ test('programs and store nodes say what they are, and are not missed as donors',
   await list.stopsShowing(script.lull.self.name);
 });
 
+test('a machine that leaves keeps its row under the pointer, and the history waits too', async () => {
+  const { net, donors, page, list } = await classOf('Ada', 'Bo');
+  const names = (...others: string[]) => [expect.stringContaining('(you)'), ...others];
+  await listsNames(page, names('“Ada”', '“Bo”'));
+  fireEvent.pointerMove(await list.find('button', '“Bo”'));
+  await net.kill([donors[0]!]);
+  await list.shows('“Ada”left');
+  await listsNames(page, names('“Ada”', '“Bo”'));
+
+  const history = page.part('region', 'History');
+  await history.shows('“Ada”');
+  fireEvent.pointerMove(await history.find('listitem'));
+  await listsNames(page, names('“Bo”', '“Ada”'));
+  await net.kill([donors[1]!]);
+  await list.shows('“Bo”left');
+  await pass(net, 10);
+  expect(history.text).not.toContain('“Bo”');
+  fireEvent.pointerMove(document.body);
+  await history.shows('“Bo”');
+});
+
 test('a search ignores accents', async () => {
   const { page, list } = await classOf('Zoë', 'Ann');
   await list.fill('Filter', 'zoe');

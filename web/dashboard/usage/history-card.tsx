@@ -3,6 +3,7 @@ import { useState } from 'react';
 import { save } from '../downloads/save-blob.ts';
 import { EmptyState, PeerName, Skeleton } from '../components/widgets.tsx';
 import { TableHead } from '../components/table-head.tsx';
+import { useHeldRows } from '../components/use-held.ts';
 import { useSnapshot } from '../shell/deps.ts';
 import { Link } from '../shell/router.tsx';
 import { Notice } from '../shell/shell.tsx';
@@ -25,7 +26,8 @@ export function HistoryCard() {
     const file = receiptsFile(receipts ?? [], { identity: self ?? '', writtenAt: Date.now() });
     save(new Blob([file], { type: 'application/json' }), 'lull-receipts.json');
   };
-  const shown = (all ? receipts : receipts?.slice(0, rowsShown)) ?? [];
+  const [rows, ref, classOf] = useHeldRows(receipts ?? [], ({ job }) => job);
+  const shown = all ? rows : rows.slice(0, rowsShown);
   return (
     <section className="card stack" aria-label="Donation history">
       <div className="between">
@@ -62,9 +64,9 @@ export function HistoryCard() {
                 { unseen: 'More' },
               ]}
             />
-            <tbody>
+            <tbody ref={ref}>
               {shown.map((receipt) => (
-                <tr key={receipt.job}>
+                <tr key={receipt.job} className={classOf(receipt)}>
                   <td className="job-cell" title={`${receipt.name}, code ${receipt.codeHash}`}>
                     <Link to={`/jobs/${receipt.job}`}>{receipt.name}</Link>
                   </td>
