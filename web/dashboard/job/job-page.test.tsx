@@ -72,9 +72,28 @@ test('a job is paused, resumed and given a priority', async () => {
   expect(job.state).toBe('paused');
   await page.click('Resume');
   await page.part('status').shows('running');
-  fireEvent.change(await page.find('combobox', /^Run/), { target: { value: '10' } });
+  const priority = await page.find('combobox', /^Run/);
+  fireEvent.change(priority, { target: { value: '10' } });
+  expect(priority).toHaveProperty('value', '10');
   await net.clock.advance(2_000);
   expect(await net.summary(net.tabs[1]!, jobId(job.id))).toMatchObject({ priority: 10 });
+});
+
+test('the buttons stay as they are under the pointer when the job ends', async () => {
+  const net = await openGroup('steady');
+  const job = await net.map(20);
+  const page = openPage(net, net.tabs[0]!, `/jobs/${job.id}`);
+  await page.part('status').shows('running');
+  const cancel = await page.find('button', 'Cancel');
+  const buttons = cancel.parentElement!;
+  const before = buttons.textContent;
+  fireEvent.pointerMove(cancel);
+  await page.part('status').shows('done');
+  expect(buttons.textContent).toBe(before);
+  expect(cancel).toHaveProperty('disabled', true);
+  fireEvent.pointerLeave(buttons);
+  await page.find('button', 'Use as input');
+  expect(buttons.textContent).not.toMatch(/Pause|Cancel|partial/);
 });
 
 test('a cancelled job’s results can be downloaded, also after a reload', async () => {

@@ -7,13 +7,15 @@ import type { Job } from '../../../client/api/types.ts';
 import { ConfirmButton } from '../../components/confirm-button.tsx';
 import { ConfirmDialog } from '../../components/confirm-dialog.tsx';
 import { RerunWarning } from '../../components/rerun-warning.tsx';
+import { useHeld } from '../../components/use-held.ts';
 import { useCommand, useJobSummary } from '../../shell/deps.ts';
 import { navigate } from '../../shell/router.tsx';
 import { Notice } from '../../shell/shell.tsx';
 import { hasReleasedResults, isJobOfCalls } from '../calls.ts';
 import { downloadResults, isPartial, type DownloadKind } from '../results/download-results.ts';
 import { jobNotifications, type NotifyState } from './notify-when-done.ts';
-import { ResultsAsInput } from './results-as-input.tsx';
+import { PriorityField } from './priority-field.tsx';
+import { canBeInput, ResultsAsInput } from './results-as-input.tsx';
 import { ShareJob } from './share-job.tsx';
 import { writtenFilesOf } from '../../../data/values/python/calls.ts';
 import { useLoaded } from '../../shell/use-loaded.ts';
@@ -24,10 +26,20 @@ export function JobActions({ job, mine }: { job: Job; mine: boolean }) {
   const { run, busy, error } = useCommand();
   const { committed, failed } = job.progress;
   const usual = useKeepsFiles(job, manifest) ? 'zip' : defaultDownloadKind(manifest);
-  const nothing = committed + failed === 0;
   const open = mine && !hasEnded(job);
   const isSubmitted = job.state !== 'uploading';
   const isPaused = job.state === 'paused';
+  const mayPause = open && !(isPaused && job.activity.kind === 'suspended');
+  const isReleased = hasReleasedResults(summary);
+  const mayDownload = !busy && !isReleased && committed + failed > 0;
+  // A button that no longer applies is disabled at once, but leaves only when the user has.
+  const [layout, ref] = useHeld({
+    open,
+    mayPause,
+    isReleased,
+    isPartial: isPartial(job),
+    canBeInput: canBeInput(job, summary),
+  });
   const [message, setMessage] = useState('');
   const [isDeleting, setDeleting] = useState(false);
   const download = (kind: DownloadKind) =>
@@ -41,23 +53,23 @@ export function JobActions({ job, mine }: { job: Job; mine: boolean }) {
     });
   return (
     <div className="job-actions">
-      <div className="actions">
-        {open && !(isPaused && job.activity.kind === 'suspended') ? (
+      <div ref={ref} className="actions">
+        {layout.mayPause ? (
           // One button that is never `disabled` while it works, so that it keeps the focus.
           <button
             type="button"
-            className="btn ghost"
-            disabled={!isSubmitted}
+            className="btn ghost pause"
+            disabled={!isSubmitted || !mayPause}
             aria-disabled={busy}
             onClick={() => busy || run(() => (isPaused ? job.resume() : job.pause()))}
           >
             {isPaused ? 'Resume' : 'Pause'}
           </button>
         ) : null}
-        {open ? (
+        {layout.open ? (
           <ConfirmButton
             className="btn ghost"
-            disabled={!isSubmitted}
+            disabled={!isSubmitted || !open}
             question="Cancel this job?"
             consequence="It ends for good, and keeps the results that it has. A paused job can be resumed instead."
             action="Cancel job"
@@ -70,25 +82,25 @@ export function JobActions({ job, mine }: { job: Job; mine: boolean }) {
         <MoreMenu
           job={job}
           mine={mine}
+          layout={layout}
           usual={usual}
-          nothing={nothing}
-          busy={busy}
+          mayDownload={mayDownload}
           onDownload={download}
           onDelete={() => setDeleting(true)}
         />
-        <ResultsAsInput job={job} />
-        {(hasReleasedResults(summary) ? [] : mainKinds(usual)).map((kind) => (
+        {layout.canBeInput ? <ResultsAsInput job={job} /> : null}
+        {(layout.isReleased ? [] : mainKinds(usual)).map((kind) => (
           <button
             key={kind}
             type="button"
             className={kind === usual && hasEnded(job) ? 'btn' : 'btn ghost'}
-            disabled={busy || nothing}
+            disabled={!mayDownload}
             title={`All results so far, as ${downloadDescriptions[kind]}`}
-            aria-label={`Download ${labelOf(kind, job)}`}
+            aria-label={`Download ${labelOf(kind, layout)}`}
             onClick={() => download(kind)}
           >
             <span className="wide-only">Download </span>
-            {labelOf(kind, job)}
+            {labelOf(kind, layout)}
             <span className="phone-only"> ↓</span>
           </button>
         ))}
@@ -112,8 +124,15 @@ export function JobActions({ job, mine }: { job: Job; mine: boolean }) {
   );
 }
 
-const labelOf = (kind: DownloadKind, job: Job) =>
-  `${kind.toUpperCase()}${isPartial(job) ? ' (partial)' : ''}`;
+/** What decides which controls there are, and how wide. */
+interface Layout {
+  readonly open: boolean;
+  readonly isReleased: boolean;
+  readonly isPartial: boolean;
+}
+
+const labelOf = (kind: DownloadKind, layout: Layout) =>
+  `${kind.toUpperCase()}${layout.isPartial ? ' (partial)' : ''}`;
 
 const downloadDescriptions: Readonly<Record<DownloadKind, string>> = {
   csv: 'a table for spreadsheets, R and pandas',
@@ -148,36 +167,28 @@ const defaultDownloadKind = (manifest: JobManifest | undefined): DownloadKind =>
       ? 'csv'
       : 'json';
 
-const priorities = [
-  [10, 'before my other jobs'],
-  [0, 'in submission order'],
-  [-10, 'after my other jobs'],
-] as const;
-
 /** The less common actions. */
 function MoreMenu({
   job,
   mine,
+  layout,
   usual,
-  nothing,
-  busy,
+  mayDownload,
   onDownload,
   onDelete,
 }: {
   job: Job;
   mine: boolean;
+  layout: Layout;
   /** The job's default download format. */
   usual: DownloadKind;
-  nothing: boolean;
-  busy: boolean;
+  mayDownload: boolean;
   onDownload: (kind: DownloadKind) => void;
   onDelete: () => void;
 }) {
   const menu = useRef<HTMLDetailsElement>(null);
   const summary = useJobSummary(job.id);
-  const priority = summary?.priority ?? 0;
-  const downloads = hasReleasedResults(summary) ? [] : otherKinds(usual);
-  const { run, error } = useCommand();
+  const downloads = layout.isReleased ? [] : otherKinds(usual);
   const [notifyState, setNotifyState] = useState<NotifyState>(() => jobNotifications.of(job.id));
   useEffect(() => {
     const close = (event: Event) => {
@@ -208,10 +219,10 @@ function MoreMenu({
             key={kind}
             type="button"
             className="menu-item"
-            disabled={busy || nothing}
+            disabled={!mayDownload}
             onClick={() => onDownload(kind)}
           >
-            Download {labelOf(kind, job)}
+            Download {labelOf(kind, layout)}
           </button>
         ))}
         {downloads.length === 0 ? null : <hr />}
@@ -225,12 +236,12 @@ function MoreMenu({
           </button>
         )}
         <ShareJob job={job} />
-        {mine && !hasEnded(job) && notifyState !== 'impossible' ? (
+        {layout.open && notifyState !== 'impossible' ? (
           <label className="menu-item">
             <input
               type="checkbox"
               checked={notifyState === 'on'}
-              disabled={notifyState === 'refused'}
+              disabled={notifyState === 'refused' || hasEnded(job)}
               onChange={(event) =>
                 void jobNotifications.set(job.id, event.target.checked).then(setNotifyState)
               }
@@ -240,30 +251,12 @@ function MoreMenu({
               : 'Notify me when the job ends'}
           </label>
         ) : null}
-        {mine && !hasEnded(job) ? (
-          <label className="menu-item">
-            Run{' '}
-            <select
-              value={String(priority)}
-              onChange={(event) => run(() => job.setPriority(Number(event.target.value)))}
-            >
-              {priorities.some(([value]) => value === priority) ? null : (
-                <option value={String(priority)}>with priority {priority}</option>
-              )}
-              {priorities.map(([value, label]) => (
-                <option key={value} value={String(value)}>
-                  {label}
-                </option>
-              ))}
-            </select>
-          </label>
-        ) : null}
+        {layout.open ? <PriorityField job={job} /> : null}
         {mine ? (
           <button type="button" className="menu-item" onClick={onDelete}>
             Delete job
           </button>
         ) : null}
-        {error === '' ? null : <p className="sm wrong">{error}</p>}
       </div>
     </details>
   );

@@ -1,15 +1,16 @@
 import type { Job } from '../../../client/api/types.ts';
 import { hasEnded } from '../../../kernel/lib/jobs/terminal-states.ts';
-import { useJobSummary } from '../../shell/deps.ts';
+import type { JobSummary } from '../../../kernel/protocol/contracts/ledger.ts';
 import { navigate } from '../../shell/router.tsx';
 import { hasReleasedResults, isJobOfCalls } from '../calls.ts';
 
+export function canBeInput(job: Job, summary: JobSummary | undefined): boolean {
+  const isGone = hasReleasedResults(summary) || summary?.release?.state === 'discarded';
+  return !isGone && !isJobOfCalls(summary) && hasEnded(job) && job.progress.committed > 0;
+}
+
 /** Opens the form with the results of a job that has ended as its input. */
 export function ResultsAsInput({ job }: { job: Job }) {
-  const summary = useJobSummary(job.id);
-  const isGone = hasReleasedResults(summary) || summary?.release?.state === 'discarded';
-  if (isGone || isJobOfCalls(summary) || !hasEnded(job) || job.progress.committed === 0)
-    return null;
   return (
     <button
       type="button"
