@@ -4,9 +4,10 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { createServer, type AddressInfo } from 'node:net';
 import { expect } from '@playwright/test';
+import type { Controls } from './form-and-results.ts';
 import { WorkerThreads } from './webkit-threads.ts';
 
-export interface WebKitTab {
+export interface WebKitTab extends Controls {
   evaluate<Argument, Value>(
     run: (argument: Argument) => Value | Promise<Value>,
     argument?: Argument,
@@ -17,6 +18,10 @@ export interface WebKitTab {
   readonly threads: WorkerThreads;
   close(): Promise<void>;
 }
+
+/** WebDriver's codes for keys that have no character. */
+const [enterKey, controlKey] = ['\uE006', '\uE009'];
+const keyStroke = (value: string) => ['keyDown', 'keyUp'].map((type) => ({ type, value }));
 
 /** The driver cannot bind port 0 and report the result. */
 async function freePort(): Promise<number> {
@@ -61,8 +66,20 @@ export async function openInWebKit(url: string, env: NodeJS.ProcessEnv = {}): Pr
       const controls = document.querySelectorAll<HTMLElement>('button:enabled, label');
       [...controls].find(({ textContent }) => textContent.trim() === label)!.click();
     };
-    await command(`/session/${sessionId}/url`, { url });
+    const session = `/session/${sessionId}`;
+    const find = async (value: string) => {
+      const found = await command<object>(`${session}/element`, { using: 'xpath', value });
+      return `${session}/element/${Object.values(found)[0]}`;
+    };
+    const sendKeys = (actions: readonly object[]) =>
+      command<void>(`${session}/actions`, { actions: [{ type: 'key', id: 'keyboard', actions }] });
+    await command(`${session}/url`, { url });
     return {
+      pointAndClick: async (path) => command(`${await find(path)}/click`, {}),
+      type: (text) => sendKeys(text.replaceAll('\n', enterKey).split('').flatMap(keyStroke)),
+      shortcut: (key) => sendKeys(keyStroke(controlKey).toSpliced(1, 0, ...keyStroke(key))),
+      chooseFile: async (path, text) => command(`${await find(path)}/value`, { text }),
+      reload: () => command(`${session}/refresh`, {}),
       evaluate,
       text: () => evaluate(() => document.body.textContent),
       click: (label) => expect(() => evaluate(press, label)).toPass({ timeout: 60_000 }),

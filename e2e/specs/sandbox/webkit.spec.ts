@@ -6,6 +6,7 @@ import { promisify } from 'node:util';
 import { inviteFragment } from '../../../web/kernel/lib/identity/invite-link.ts';
 import { runInNodeWasi } from '../../../worker/machine/testing/node-run.ts';
 import { expect, test } from '@playwright/test';
+import { useFormAndResults } from '../../harness/form-and-results.ts';
 import { siteWithWheels } from '../../harness/python-wheels.ts';
 import { startServer, type Server } from '../../harness/server.ts';
 import { sized } from '../../harness/soak-size.ts';
@@ -59,7 +60,7 @@ const submitEndlessLoop = () =>
   });
 
 test(
-  'an invited donor in WebKit computes a NumPy pool and a program, and stops an endless loop',
+  'an invited donor in WebKit computes a NumPy pool and a program, stops an endless loop, and uses the form',
   { tag: '@soak' },
   async () => {
     await expect.poll(tab.text).toContain('JavaScript, Python and compiled programs');
@@ -117,5 +118,7 @@ test(
       globalThis.lull.map("export default () => 'Web' + 'Assembly' in globalThis", [0]).values(),
     );
     expect(found).toEqual([false]);
+
+    await useFormAndResults(tab);
   },
 );
