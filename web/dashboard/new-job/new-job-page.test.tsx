@@ -2,9 +2,11 @@ import { fireEvent } from '@testing-library/dom';
 import { readFileSync } from 'node:fs';
 import { expect, test, vi } from 'vitest';
 import { casesFor, table } from '../../client/node/testing/shared-folder-cases.ts';
+import type { Bus } from '../../kernel/service.ts';
 import { templates } from '../samples/templates.ts';
 import { evaluatingSandbox } from '../../client/sdk/testing/evaluating-sandbox.ts';
 import { TestNetwork, tripleIn } from '../../client/sdk/testing/test-network.ts';
+import { trialSource } from '../sources/trial-source.ts';
 import { openPage, pageSnapshots, type TestPage } from '../testing/test-page.ts';
 import { checkingOptions } from './draft/checking-draft.ts';
 import { draftStore } from './draft/draft-store.ts';
@@ -261,6 +263,25 @@ test('a stopped trial frees its sandbox at once', async () => {
   }
   await page.click('Try on three items here');
   await trial.shows('#0');
+});
+
+test.each([
+  ['Try on three items here', '#0'],
+  ['Submit job', 'Clone and edit'],
+])('“%s” waits for a kernel that is still starting', async (button, outcome) => {
+  const net = await TestNetwork.open('early', { groups: 0 });
+  const tab = await net.join('tab', true, { sandbox: evaluatingSandbox(net.clock) });
+  let bus: Bus;
+  const ready = net.clock.sleep(10_000).then(() => void (bus = tab.kernel.bus));
+  vi.spyOn(tab.lull, 'ready', 'get').mockReturnValue(ready);
+  const trials = trialSource(() => bus);
+  const page = openPage(net, tab, '/jobs/new', { trials });
+  draftStore.change(emptyDraft);
+  await page.fill('Name', 'Early');
+  await page.fill('Input type', 'generator');
+  await page.fill('Input', 'yield 1;');
+  await page.click(button);
+  await page.shows(outcome);
 });
 
 test('a trial runs the reduce step over its results', async () => {

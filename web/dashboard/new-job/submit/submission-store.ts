@@ -65,6 +65,8 @@ export const submissions = {
       const report = (step: SubmissionStep) => {
         if (!signal.aborted) setStep(step);
       };
+      // After a reload, a draft can be back before the kernel is.
+      await lull.ready;
       // Report missing files before uploading anything.
       const shared = fileOptionsOf(await files());
       const ready = await resolveInputs(resolvers, inputs);

@@ -43,6 +43,8 @@ async function* runTrial(
   signal: AbortSignal,
 ): AsyncGenerator<Trial> {
   const { lull, trials, objects, snapshots } = deps;
+  // After a reload, a draft can be back before the kernel is.
+  await lull.ready;
   const { inputs, args } = checked;
   const { indices, values, of } =
     'job' in inputs
