@@ -6,8 +6,15 @@ import { createServer, type AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { pipeline } from 'node:stream';
-import { launch, type Browser, type LaunchOptions } from 'puppeteer-core';
+import {
+  launch,
+  type Browser,
+  type ElementHandle,
+  type LaunchOptions,
+  type Page,
+} from 'puppeteer-core';
 import { ensureFirefox } from '../../web/client/node/chromium/browser.mjs';
+import type { Controls } from './form-and-results.ts';
 
 export interface Firefox {
   readonly browser: Browser;
@@ -37,6 +44,23 @@ export async function startFirefox({ into, preferences }: FirefoxOptions = {}): 
       await browser.close();
       await rm(folder, { recursive: true, force: true, maxRetries: 5 });
     },
+  };
+}
+
+export function controlsOf(page: Page): Controls {
+  const find = async (path: string) =>
+    (await page.waitForSelector(`xpath/${path}`)) as ElementHandle<HTMLInputElement>;
+  return {
+    pointAndClick: async (path) => (await find(path)).click(),
+    type: (text) => page.keyboard.type(text),
+    shortcut: async (key) => {
+      await page.keyboard.down('Control');
+      await page.keyboard.press(key);
+      await page.keyboard.up('Control');
+    },
+    chooseFile: async (path, file) => (await find(path)).uploadFile(file),
+    reload: async () => void (await page.reload()),
+    evaluate: (run) => page.evaluate(run) as Promise<never>,
   };
 }
 

@@ -58,9 +58,11 @@ export async function useFormAndResults(tab: Controls): Promise<void> {
   await tab.evaluate(() => {
     // The drivers do not report downloads, so the file is read where the page hands it over.
     HTMLAnchorElement.prototype.click = function (this: HTMLAnchorElement) {};
+    const createUrl = URL.createObjectURL.bind(URL);
     URL.createObjectURL = (blob) => {
+      URL.createObjectURL = createUrl;
       void (blob as Blob).text().then((text) => document.body.append(text));
-      return '';
+      return createUrl(blob);
     };
   });
   await click(`${named('Download these rows as CSV')}[not(@disabled)]`);

@@ -1,7 +1,8 @@
 // Stock Firefox and Chromium in one group, each computing for the other.
 import type { Page as FirefoxPage } from 'puppeteer-core';
 import { busyCode, expect, sharedGroup, test } from '../../harness/cluster.ts';
-import { startFirefox, type Firefox } from '../../harness/firefox.ts';
+import { controlsOf, startFirefox, type Firefox } from '../../harness/firefox.ts';
+import { useFormAndResults } from '../../harness/form-and-results.ts';
 import { donate } from '../../harness/profile.ts';
 import { compiledProgram } from '../../../web/dev/build/sample-programs-plugin.ts';
 import { runInNodeWasi } from '../../../worker/machine/testing/node-run.ts';
@@ -18,6 +19,7 @@ let inFirefox: FirefoxPage;
 test.beforeAll(async () => {
   firefox = await startFirefox();
   inFirefox = await firefox.browser.newPage();
+  await inFirefox.setViewport({ width: 1280, height: 900 });
   await inFirefox.goto(group.cluster.server.url);
   await inFirefox.waitForFunction(() => globalThis.lull.peers().length === 3, { timeout: 60_000 });
 });
@@ -26,7 +28,7 @@ test.afterAll(() => firefox?.close());
 const give = ([on, wanted]: readonly [boolean, Partial<Limits>]) =>
   globalThis.lull.donate(on, wanted);
 
-test('Firefox computes a job from Chromium, and vice versa', async () => {
+test('Firefox computes a job from Chromium, and submits one from its form', async () => {
   const inChromium = group.donors[0]!.page;
   await inChromium.evaluate(give, [false, limits] as const);
   const self = () => globalThis.lull.self.identity;
@@ -75,8 +77,10 @@ test('Firefox computes a job from Chromium, and vice versa', async () => {
   });
   await inFirefox.evaluate(give, [false, limits] as const);
   await inChromium.evaluate(give, [true, limits] as const);
-  expect(byWhom(await inFirefox.evaluate(compute, busyCode(1)))).toEqual({
-    values: doubles,
+  await useFormAndResults(controlsOf(inFirefox));
+  const shownResults = () => globalThis.lull.job(location.pathname.slice(-64))!.results();
+  expect(byWhom(await inFirefox.evaluate(shownResults))).toEqual({
+    values: [44, 330, 6_600],
     by: [await inChromium.evaluate(self)],
   });
 });
