@@ -1,3 +1,4 @@
+import { spawnSync } from 'node:child_process';
 import { expect, test } from 'vitest';
 import { withoutComments, withoutUnused } from './unused-python.ts';
 
@@ -24,6 +25,10 @@ test.each([
   inClass('class C(BaseEstimator)', 'predict'),
   inClass('class B(ast.NodeVisitor): pass\nclass C(B)', 'visit_Name'),
   `${inClass('class C', 'step')} and getattr(C(), x)()`,
+  `${inClass('class C', 'on_a')}\nclass D(C):\n  def __call__(self, x): getattr(self, x)()\nD()`,
+  'from lib import vault\ndef run(x): return getattr(self.module, x)',
+  'from lib.vault import *\nfrom ply import lex\nlex.lex()',
+  inClass('class C(TransformerMixin)', 'get_feature_names_out'),
 ])('a constant that the code may read stays: %j', (job) => {
   expect(vaultBeside(job)).toBe("KEY = 'k'\n");
 });
@@ -33,15 +38,41 @@ test.each([
   inClass('class C(BaseEstimator)', 'upload'),
   inClass('@dataclass\nclass C', 'upload'),
   inClass('class Unused', '__init__'),
+  'from lib import vault\nclass C:\n  def visit(self, x): getattr(self, "visit_" + x)()\nC().visit',
 ])('a constant that no running code names goes: %j', (job) => {
-  expect(vaultBeside(job)).toBe('KEY = (None)\n');
+  expect(vaultBeside(job)).toMatch(/^KEY = .*KEY was not sent.*\n$/);
 });
+
+const pruned = (text: string) => withoutUnused([{ path: '', text }])[0]!;
+
+test.each([
+  'KEY = os.environ.get("KEY", "secret")',
+  'if a:\n  key = "secret"\nelse:\n  key = "secret"',
+  'try:\n  import a\nexcept ImportError:\n  KEY = "secret"',
+  'def run(x): return globals()[x]\nif __name__ == "__main__":\n  log_in("secret")',
+])('a secret that no running code reads goes: %j', (text) => {
+  expect(pruned(text)).not.toContain('secret');
+});
+
+test('an assignment stays if its error may choose a branch', () => {
+  const text = 'try:\n  KEY = table["a"]\nexcept KeyError:\n  fall_back()';
+  expect(pruned(text)).toBe(text);
+});
+
+test.each(['"{0.%s}".format(C)', 'eval("C.%s == 1")', 'eval("not C.%s")'])(
+  'a removed constant that only the input names is an error: %s',
+  (use) => {
+    const code = `${pruned('type = 1\nclass C:\n  UNIT = "kg"\nrun = C')}\n${use.replace('%s', 'UNIT')}`;
+    const { stderr } = spawnSync('python3', ['-c', code], { encoding: 'utf8' });
+    expect(stderr).toMatch(/^UNIT was not sent to donors/);
+  },
+);
 
 test('the remaining code keeps its lines', () => {
   const text = `A = [\n'a']; B = 1\nclass C:\n  @property\n  def p(self):\n    return 'p'\nrun = C`;
-  expect(withoutUnused([{ path: '', text }])[0]!.split('\n')).toEqual([
+  expect(pruned(text).split('\n')).toEqual([
     'A = (',
-    'None); B = 1',
+    expect.stringMatching(/A was not sent.*; B = 1$/),
     'class C:',
     '  @property',
     expect.stringMatching(/^ {2}def p\(\*_, \*\*__\): raise SystemExit\('p was not sent/),

@@ -18,9 +18,14 @@ export interface PythonFile {
 
 /** Donors, Python itself or a library may use these without any code of the job naming them. */
 const implicitName =
-  /^(?:run|reduce|_\w+_|_lull_\w+|keys|items|read(?:line|into)?|write|flush|close|seek|tell|shape|dtype|r?mat(?:vec|mat)|rvs|\w*(?:fit|predict|transform|score|split)\w*|decision_function|[gs]et_params|classes_)$/;
+  /^(?:run|reduce|_\w+_|_lull_\w+|keys|items|read(?:line|into)?|write|flush|close|seek|tell|shape|dtype|r?mat(?:vec|mat)|rvs|\w*(?:fit|predict|transform|score|split)\w*|decision_function|[gs]et_params|get_feature_names_out|classes_|filter|conjugate|sqrt)$/;
+/** PLY is here because it finds a grammar by going through the variables of its caller. */
 const computedLookup =
-  /(?<![\w.])(?:globals|locals|vars|dir|eval|exec)\(|\b(?:get|has|set)attr\((?![\w.]+,["']\w+["'][,)])|\b(?:__dict__|__getattribute__|__import__|import_module|getmembers|attrgetter|methodcaller|sys\.modules)\b/;
+  /(?<![\w.])(?:globals|locals|vars|dir|eval|exec)\(|\b(?:get|has|set)attr\((?![\w.]+,["']\w+["'][,)])|\b(?:__dict__|__getattribute__|__import__|import_module|getmembers|attrgetter|methodcaller|sys\.modules|(?:from|import) ply)\b/;
+/** These reach the members of any class, as a visitor does, but no variable of a module. */
+const lookupInSelf = /\b(?:(?:get|has|set)attr|vars|dir)\((?:self|cls)(?=[,)])|\bself\.__dict__/g;
+/** The body of a `try` is missing, because it may be there to raise an error. */
+const branch = /^(?:if|elif|else|except)$/;
 const plainDecorator =
   /^@(?:\w+\.)?(?:(?:cached_)?property|(?:class|static)method|(?:lru_)?cache)\b/;
 /** These call no method of a subclass that `implicitName` lacks. */
@@ -28,7 +33,7 @@ const plainBase = /^(?:object|abc|ABC|Exception|BaseEstimator|\w+Mixin)$/;
 
 /**
  * Returns the text of each file without what no code can reach. No line moves. Code that computes
- * names may reach anything, so then nothing is removed.
+ * names may reach anything, so then only the main blocks are removed.
  */
 export function withoutUnused(files: readonly PythonFile[]): string[] {
   const parsed = files.map(({ text }) => parsePython(text));
@@ -38,15 +43,18 @@ export function withoutUnused(files: readonly PythonFile[]): string[] {
   const isUnused = (one: Statement) =>
     isMainBlock(one) || (optional.has(one) && !used.has(optional.get(one)!));
   const isLive = (one: Statement) => ![one, ...one.parents].some(isUnused);
+  const lookingUp = statements.filter((one) => computedLookup.test(spaced(one)));
   for (let size = -1; size < used.size;) {
     size = used.size;
     const live = statements.filter(isLive);
     const passed = namesPassedAround(live);
     const whole = parsed.filter((_, at) => passed.has(moduleNameOf(files[at]!.path))).flat();
     for (const name of [...live.flatMap(namesIn), ...whole.flatMap(namesBoundBy)]) used.add(name);
+    const lookups = lookingUp.filter(isLive).map(spaced);
+    const reachesAll = lookups.some((text) => computedLookup.test(text.replace(lookupInSelf, '')));
+    for (const [one, name] of optional)
+      if (reachesAll || (lookups.length > 0 && isMember(one))) used.add(name);
   }
-  if (statements.some((one) => isLive(one) && computedLookup.test(spaced(one))))
-    return files.map(({ text }) => text);
 
   const unusedNames = new Set([...optional.values()].filter((name) => !used.has(name)));
   return files.map(({ text }, at) => {
@@ -95,27 +103,36 @@ function optionalDefinitions(statements: readonly Statement[]): Map<Statement, s
       decorated.add(statements[at + 1] ?? one);
     const [name = '', ...others] = namesBoundBy(one);
     const isOpen = (parent: Statement) =>
-      parent.keyword !== 'class' || extendsLibrary(parent) || decorated.has(parent);
+      parent.keyword === 'class'
+        ? extendsLibrary(parent) || decorated.has(parent)
+        : !branch.test(parent.keyword ?? '');
     if (others.length > 0 || implicitName.test(name) || decorated.has(one)) continue;
     if (parents.some((parent) => isOpen(parent) && !isDataclass(parent, statements))) continue;
     // A base class may keep a list of its subclasses, and a library may read a class's settings.
     const isBare = tokens.length === 2 && statements[at - 1]?.keyword !== '@';
     const isPlain = keyword === 'class' ? isBare && !unpickles : keyword === 'def';
-    const isSetting = parents.length > 0 && (/\p{Ll}/u.test(name) || tokens[1]?.text !== '=');
+    const isSetting = isMember(one) && (/\p{Ll}/u.test(name) || tokens[1]?.text !== '=');
     if (isPlain || (name === tokens[0]!.text && isConstant(tokens) && !isSetting))
       optional.set(one, name);
   }
   return optional;
 }
 
+const isMember = ({ parents }: Statement) => parents.some(({ keyword }) => keyword === 'class');
+
 const isDataclass = (one: Statement, statements: readonly Statement[]) =>
   one.tokens.length === 2 &&
   /^@(?:\w+\.)?dataclass\b/.test(textOf(statements[statements.indexOf(one) - 1]?.tokens ?? []));
 
-/** Whether an assignment calls nothing. */
+/** Whether an assignment calls nothing, except to read an environment variable. */
 const isConstant = (tokens: readonly Token[]) =>
   tokens.filter(isAssignment).length === 1 &&
-  !/[\w)\]]\(|:=/.test(textOf(withFields(tokens).filter((token) => !isString(token))));
+  !/[\w)\]]\(|:=/.test(
+    textOf(withFields(tokens).filter((token) => !isString(token))).replaceAll(
+      /\bos\.(?:getenv|environ\.get)\(/g,
+      '(',
+    ),
+  );
 
 const isString = ({ kind }: Token) => kind === 'string';
 const isDocstring = ({ tokens }: Statement) => withFields(tokens).every(isString);
@@ -163,7 +180,11 @@ function namesPassedAround(live: readonly Statement[]): Set<string> {
 /** `lineEnds` are those of the statement. A semicolon may follow an assignment on its last line. */
 function stubOf({ keyword }: Statement, name: string | undefined, lineEnds: string): string {
   if (name === undefined) return `if False: pass${lineEnds}`;
-  if (keyword !== 'def') return `${name} = (${lineEnds}None)`;
   const message = `${name} was not sent to donors, because no code names it. Write "${name}" in run().`;
-  return `def ${name}(*_, **__): raise SystemExit('${message}')${lineEnds}`;
+  const error = `SystemExit('${message}')`;
+  if (keyword === 'def') return `def ${name}(*_, **__): raise ${error}${lineEnds}`;
+  // A template or a query in the job's data may name the value, and would quietly accept `None`.
+  // The file may have a `type` of its own.
+  const refusals = `{}.fromkeys(('__repr__', '__bool__', '__eq__'), lambda *_: (_ for _ in ()).throw(${error}))`;
+  return `${name} = (${lineEnds}().__class__.__class__('NotSentToDonors', (), ${refusals})())`;
 }
