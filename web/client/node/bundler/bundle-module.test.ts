@@ -101,6 +101,18 @@ test.each([
   expect((await defaultOf(code))('a')).toBe('text');
 });
 
+test('the unread fields of an object go even if its module also has a class', async () => {
+  await write(
+    'beside.mjs',
+    `export const settings = { size: 9, token: 'secret', key: process.env.KEY ?? 'secret' };
+    export class Store { constructor() { this.rows = []; } }`,
+  );
+  const text = "import { settings } from './beside.mjs'; export default () => settings.size;";
+  const { code } = await sent('size.mjs', text);
+  expect(code).not.toContain('secret');
+  expect((await defaultOf(code))(0)).toBe(9);
+});
+
 test('a computed name is refused if it could reach text that no code names', async () => {
   await write('keys.mjs', "export const beta = 3, token = 'secret';");
   const lookUp = 'export default (name) => config[name];';

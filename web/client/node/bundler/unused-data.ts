@@ -116,6 +116,7 @@ function pruneModule(text: string, paths: readonly Path[], file: string): string
     if (/^TS(?:As|Satisfies)Expression$/.test(node.type) && 'expression' in node)
       return prune(node.expression as AnyNode, used);
     if (stringOf(node)) return used.length === 0 ? [replace(node, "''")] : [];
+    if (node.type === 'LogicalExpression' && used.length === 0) return prune(node.right, []);
     if (node.type === 'ArrayExpression' && used.length === 0)
       return node.elements.flatMap((one) => (one ? prune(one, []) : []));
     if (node.type !== 'ObjectExpression' || readsAll(used)) return [];
@@ -125,7 +126,12 @@ function pruneModule(text: string, paths: readonly Path[], file: string): string
       /Literal$|^(?:Object|Array|Unary|Binary|Logical|Member|(?:Arrow)?Function)Expression$/.test(
         one.value.type,
       );
-    if (used.length > 0 && (hasThis || !node.properties.every(isData))) return [];
+    const mayBeMethod = (one: AnyNode) =>
+      one.type === 'Property' &&
+      /^(?:Function|Member|Logical)Expression$/.test(one.value.type) &&
+      !text.startsWith('process.env.', one.value.start);
+    const readsItself = hasThis && node.properties.some(mayBeMethod);
+    if (used.length > 0 && (readsItself || !node.properties.every(isData))) return [];
     return node.properties.flatMap((one) => {
       const key = one.type === 'Property' ? keyOf(one.key, one.computed) : undefined;
       return one.type === 'Property' && key !== undefined ? prune(one.value, below(used, key)) : [];
