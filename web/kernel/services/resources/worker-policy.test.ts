@@ -442,3 +442,11 @@ describe('under arbitrary signals', () => {
     );
   });
 });
+
+test('a tab that computes while in use does not claim that nobody is using it', () => {
+  const { state } = of({ quietMs: 0, limits: { ...limits, whenBusy: 'ignore' } });
+  expect(state.reason.sentence).toBe(
+    'Lull may use 3 of 4 cores, even while this machine is in use.',
+  );
+  expect(of().state.reason.sentence).toMatch(/^Nobody is using this tab/);
+});

@@ -296,7 +296,10 @@ function offReason(consent: boolean | null, secondTab: boolean): ReasonCode {
 
 function idleMessage({ limits, coresOfMachine }: ResourceFacts): string {
   const cores = usableCores(limits, coresOfMachine);
-  return `Nobody is using this tab, so Lull may use ${cores} of ${coresOfMachine} ${coresOfMachine === 1 ? 'core' : 'cores'}.`;
+  const allowance = `Lull may use ${cores} of ${coresOfMachine} ${coresOfMachine === 1 ? 'core' : 'cores'}`;
+  return limits.whenBusy === 'ignore'
+    ? `${allowance}, even while this machine is in use.`
+    : `Nobody is using this tab, so ${allowance}.`;
 }
 
 const soonest = (a: number | null, b: number | null) =>
