@@ -306,3 +306,10 @@ export type AppItem =
    */
   | (ClockAndSeed & { readonly kind: 'retire' })
   | (ClockAndSeed & { readonly kind: 'inherit'; readonly state: Uint8Array | null });
+
+/** Starts the problem of an app whose snapshots fail. A problem has no code on the wire. */
+export const saveFailureMessage = "The app's state cannot be saved.";
+
+/** An app that merely cannot be saved still has a primary, which answers calls. */
+export const mayStopCalls = (problem: string): boolean =>
+  problem !== '' && !problem.startsWith(saveFailureMessage);

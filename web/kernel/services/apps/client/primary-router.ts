@@ -1,7 +1,7 @@
 // Routes a request to an app's primary, following redirects and retrying until it succeeds.
 import type { PeerId } from '../../../lib/ids.ts';
 import { FaultError, type Outcome } from '../../../lib/outcome.ts';
-import type { AppId } from '../../../protocol/app-schemas.ts';
+import { mayStopCalls, type AppId } from '../../../protocol/app-schemas.ts';
 import type { Answer } from '../../../protocol/transport/message.ts';
 import type { Scope } from '../../../runtime/scope.ts';
 import { appMembersOf } from '../registry/registered-app.ts';
@@ -56,8 +56,13 @@ export class PrimaryRouter {
     for (let tries = 0; ; tries++) {
       if (scope.isClosed) throw new FaultError('unreachable', interruptedMessage);
       const app = registry.requireLive(id);
-      if (scope.now() - beganAt >= (registry.lacksMajority(app) ? noMajorityTimeoutMs : timeoutMs))
-        throw new FaultError('unreachable', registry.errorOf(app) || reason);
+      if (
+        scope.now() - beganAt >=
+        (registry.lacksMajority(app) ? noMajorityTimeoutMs : timeoutMs)
+      ) {
+        const problem = registry.errorOf(app);
+        throw new FaultError('unreachable', mayStopCalls(problem) ? problem : reason);
+      }
       const hasMoved = () => registry.get(id)?.standing?.primary !== app.standing?.primary;
       const members = appMembersOf(app).filter((member) => registry.isAlive(member));
       const peer: PeerId | undefined = hint ?? members[tries % members.length];
@@ -74,7 +79,7 @@ export class PrimaryRouter {
           if (peer !== registry.get(id)?.standing?.primary) void registry.pull(id, peer!);
           return reply.value;
         }
-        reason = body.why || reason;
+        if (mayStopCalls(body.why)) reason = body.why;
         if (body.primary !== null && registry.isAlive(body.primary)) hint = body.primary;
       }
       // Pausing breaks a redirect loop between two members with stale views.

@@ -189,7 +189,10 @@ export class AppObjects {
       }),
     ).body;
     if (copies < copiesMin)
-      throw new FaultError('storage', 'No other peer has storage space for the snapshot.');
+      throw new FaultError(
+        'storage',
+        'No other peer stored the snapshot. They may be out of space, or too slow to respond.',
+      );
     this.#noteReference(id, saved.reference);
     return id;
   }

@@ -1,7 +1,7 @@
 // Decides when the primary takes a snapshot. A snapshot compacts the log, but calls wait while the
 // state is copied.
 import type { Clock } from '../../../platform.ts';
-import type { AppLogCommand } from '../../../protocol/app-schemas.ts';
+import { saveFailureMessage, type AppLogCommand } from '../../../protocol/app-schemas.ts';
 
 const snapshotAfterMs = 30_000;
 const snapshotAfterBytes = 4 * 1024 * 1024;
@@ -79,9 +79,7 @@ export class SnapshotSchedule {
     return (outcome) => {
       const now = this.clock.now();
       this.error =
-        outcome && 'failure' in outcome
-          ? `The app's state cannot be saved. ${outcome.failure}`
-          : '';
+        outcome && 'failure' in outcome ? `${saveFailureMessage} ${outcome.failure}` : '';
       this.#notBefore =
         now +
         Math.max(cooldownFactor * (now - beganAt), outcome === undefined ? 1_000 : snapshotAfterMs);
