@@ -1,8 +1,8 @@
 import { fireEvent, within } from '@testing-library/dom';
-import { expect, test } from 'vitest';
+import { expect, onTestFinished, test, vi } from 'vitest';
 import { listSandbox } from '../../kernel/testing/list-app-sandbox.ts';
 import { TestNetwork } from '../../client/sdk/testing/test-network.ts';
-import { openPage, pageSnapshots } from '../testing/test-page.ts';
+import { openPage, pageSnapshots, publicProfile } from '../testing/test-page.ts';
 
 test('the link to an app works for a visitor in the neighbouring group, until the app ends', async () => {
   const net = await TestNetwork.open('visitor', { groups: 0, size: 2 });
@@ -150,4 +150,47 @@ test("an invitation's link admits a guest until it is revoked, and the guest see
   await calls.shows('revoked');
   await net.kill([owner]);
   await page.shows('unhealthy');
+});
+
+test('the form hosts no second app while the page of the first is loading', async () => {
+  const { net, owner } = await keepers('twice', 1);
+  const page = openPage(net, owner, '/apps/new');
+  await page.fill('Name', 'Once');
+  await page.write('Code', 'first');
+  const leave = vi.spyOn(history, 'replaceState').mockReturnValue();
+  onTestFinished(() => leave.mockRestore());
+  await page.click('Host app');
+  await page.shows('The app is hosted');
+  expect(await page.find('button', 'Host app')).toHaveProperty('disabled', true);
+});
+
+test('the list of apps does not count the copy of a keeper that has left', async () => {
+  const { net, owner } = await keepers('copies', 3);
+  await net.settle(owner.lull.host('first'));
+  const page = openPage(net, owner, '/apps');
+  await page.shows('3 of 3');
+  await net.kill([net.tabs[2]!]);
+  await page.shows('2 of 3');
+});
+
+test('an app that cannot be saved still shows its primary', async () => {
+  const { net, owner } = await keepers('unsaved', 1);
+  const app = await net.settle(owner.lull.host('unsaveable'));
+  await net.settle(app.call(1));
+  await net.clock.until(() => app.info!.problem !== '', 120_000);
+  const page = openPage(net, owner, `/apps/${app.id}`);
+  await page.shows('cannot be saved');
+  await page.part('region', 'Keepers').shows('primary');
+});
+
+test("in a private network, a guest's link says that it opens only for members", async () => {
+  const { net, owner } = await keepers('private guest', 1);
+  const app = await net.settle(owner.lull.host('first'));
+  const network = { key: 'ab'.repeat(32), name: 'Lab', network: 'lab' };
+  const profile = { ...publicProfile(owner), network };
+  const page = openPage(net, owner, `/apps/${app.id}`, { profile });
+  await page.expand('Allowed callers');
+  await page.fillAll({ Invitee: 'Guest' });
+  await page.click('Invite');
+  await page.shows('opens only for members of Lab');
 });

@@ -8,6 +8,7 @@ import { useHeldRows } from '../components/use-held.ts';
 import { useSnapshot } from '../shell/deps.ts';
 import { Link } from '../shell/router.tsx';
 import { formatDateTime } from '../formatting/date-time.ts';
+import { ReachableCopies } from './keepers-card.tsx';
 
 export function AppStatusPill({ info: { ended, problem, warning, asleep } }: { info: AppInfo }) {
   if (ended) return <Pill tone="mute">ended</Pill>;
@@ -68,7 +69,7 @@ export function AppTable({
               <AppOwnerName info={info} />
             </td>
             <td className="mute wide">
-              {info.members.length} of {info.replicas}
+              <ReachableCopies info={info} />
             </td>
             {action ? (
               <td className="num">{action(info)}</td>

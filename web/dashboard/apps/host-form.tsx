@@ -23,6 +23,8 @@ export function HostForm({
   const [program, setProgram] = useState<AppProgram>({ code: start.code });
   const [status, setStatus] = useState('');
   const { run, busy, error } = useCommand();
+  // The form stays until the app's page has loaded, and another press would host a second app.
+  const [isHosted, setHosted] = useState(false);
   const compiled = start.kind === 'program';
   const isSample = start.kind === 'sample';
   const defaults = {
@@ -49,6 +51,8 @@ export function HostForm({
         onStatus: setStatus,
       });
       await app.uploaded();
+      setHosted(true);
+      setStatus('The app is hosted. Its page is loading.');
       onHosted(app.id);
     });
   };
@@ -61,12 +65,12 @@ export function HostForm({
         </div>
         <div className="card stack">
           <AppSettingsFields settings={defaults} hasArgs={!compiled} />
-          <button type="submit" className="btn" disabled={busy}>
+          <button type="submit" className="btn" disabled={busy || isHosted}>
             Host app
           </button>
           <ErrorMessage>{error}</ErrorMessage>
           <p className="hint" role="status">
-            {busy
+            {busy || isHosted
               ? status
               : 'Donors who run the app can read its code and data. It stays until you end it. After 14 days, a donor who runs out of room may drop it.'}
           </p>

@@ -1,3 +1,4 @@
+import { useState } from 'react';
 import { useDeps } from '../shell/deps.ts';
 import { Heading, navigate } from '../shell/router.tsx';
 import { AppsBreadcrumb } from './apps-breadcrumb.tsx';
@@ -6,7 +7,8 @@ import { appTemplates } from './templates.ts';
 
 export function NewAppPage() {
   const { lull } = useDeps();
-  const from = new URLSearchParams(location.search).get('from');
+  // This page stays while the next one loads, when the address is no longer its own.
+  const [from] = useState(() => new URLSearchParams(location.search).get('from'));
   const start =
     appTemplates.find(({ id }) => id === from) ?? appTemplates.find(({ kind }) => kind === 'code')!;
   return (

@@ -14,7 +14,8 @@ import {
 } from '../components/form-fields.tsx';
 import { ShareDialog } from '../share/share-dialog.tsx';
 import { usePageLink } from '../share/use-page-link.ts';
-import { useCommand } from '../shell/deps.ts';
+import { networkDisplayName } from '../formatting/network-names.ts';
+import { useCommand, useDeps } from '../shell/deps.ts';
 import { plural } from '../../data/text/format.ts';
 import { CollapsibleCard } from '../components/collapsible-card.tsx';
 import { AppCode } from './app-code.tsx';
@@ -77,6 +78,7 @@ function Settings({ app, info }: OwnedAppProps) {
 function Callers({ app, info }: OwnedAppProps) {
   const [granted, setGranted] = useState<{ name: string; credential: string }>();
   const link = usePageLink(`/apps/${app.id}`);
+  const { network } = useDeps().profile;
   const invite = async (entered: FormValues) => {
     const name = entered('name');
     if (entered('key') === '') setGranted({ name, credential: await app.grant(name) });
@@ -115,6 +117,12 @@ function Callers({ app, info }: OwnedAppProps) {
           <p className="hint">
             This link is shown only once. Anyone who has it can call the app until you revoke it.
           </p>
+          {network === null ? null : (
+            <p className="hint">
+              It opens only for members of {networkDisplayName(network)}. Anyone else first needs
+              the network’s invite link, from Settings.
+            </p>
+          )}
         </ShareDialog>
       )}
     </>
