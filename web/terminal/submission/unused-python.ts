@@ -22,8 +22,9 @@ const implicitName =
 /** PLY is here because it finds a grammar by going through the variables of its caller. */
 const computedLookup =
   /(?<![\w.])(?:globals|locals|vars|dir|eval|exec)\(|\b(?:get|has|set)attr\((?![\w.]+,["']\w+["'][,)])|\b(?:__dict__|__getattribute__|__import__|import_module|getmembers|attrgetter|methodcaller|sys\.modules|(?:from|import) ply)\b/;
-/** These reach the members of any class, as a visitor does, but no variable of a module. */
-const lookupInSelf = /\b(?:(?:get|has|set)attr|vars|dir)\((?:self|cls)(?=[,)])|\bself\.__dict__/g;
+/** These reach the members of any class, but a module's variables only if it is passed around. */
+const lookupInObject =
+  /\b(?:(?:get|has|set)attr|vars|dir|getmembers)\((?!\))|\b(?:self\.__dict__|attrgetter|methodcaller)\b/g;
 /** The body of a `try` is missing, because it may be there to raise an error. */
 const branch = /^(?:if|elif|else|except)$/;
 const plainDecorator =
@@ -32,8 +33,8 @@ const plainDecorator =
 const plainBase = /^(?:object|abc|ABC|Exception|BaseEstimator|\w+Mixin)$/;
 
 /**
- * Returns the text of each file without what no code can reach. No line moves. Code that computes
- * names may reach anything, so then only the main blocks are removed.
+ * Returns the text of each file without what no code can reach. No line moves. Code that goes
+ * through its own variables may reach anything, so then only the main blocks are removed.
  */
 export function withoutUnused(files: readonly PythonFile[]): string[] {
   const parsed = files.map(({ text }) => parsePython(text));
@@ -51,7 +52,9 @@ export function withoutUnused(files: readonly PythonFile[]): string[] {
     const whole = parsed.filter((_, at) => passed.has(moduleNameOf(files[at]!.path))).flat();
     for (const name of [...live.flatMap(namesIn), ...whole.flatMap(namesBoundBy)]) used.add(name);
     const lookups = lookingUp.filter(isLive).map(spaced);
-    const reachesAll = lookups.some((text) => computedLookup.test(text.replace(lookupInSelf, '')));
+    const reachesAll = lookups.some((text) =>
+      computedLookup.test(text.replace(lookupInObject, ' ')),
+    );
     for (const [one, name] of optional)
       if (reachesAll || (lookups.length > 0 && isMember(one))) used.add(name);
   }
