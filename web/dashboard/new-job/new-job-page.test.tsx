@@ -202,6 +202,25 @@ test('code that cannot be parsed is refused with its line and column, in each fi
   expect(lull.jobs()).toEqual([]);
 });
 
+test('code that was typed under the wrong runtime moves along, but replaces no other code', async () => {
+  const { page } = await openForm('Misplaced');
+  const [python, js] = ['def run(n):\n    return 2 * n\n', 'export default (n) => 2 * n;'];
+  const templates = draftStore.current().draft.code;
+  await page.write('Code', python);
+  await page.click('Submit job');
+  await page.shows('This code looks like Python. Choose that as the runtime.');
+  await page.toggle('Python');
+  expect(draftStore.current().draft.code).toEqual({ ...templates, python });
+
+  await page.toggle('TypeScript / JavaScript');
+  await page.write('Code', js);
+  await page.toggle('Python');
+  expect(draftStore.current().draft.code).toMatchObject({ js, python });
+  await page.write('Code', 'export default (n) => n;');
+  await page.toggle('TypeScript / JavaScript');
+  expect(draftStore.current().draft.code).toMatchObject({ js });
+});
+
 test('a parameter that may not be meant for the task is named, in typed code and in a file', async () => {
   const { page } = await openForm('Optional');
   await page.write('Code', 'export default (price, vat) => price * (1 + vat);');

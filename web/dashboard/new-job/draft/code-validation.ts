@@ -32,6 +32,14 @@ export function moduleError(code: string, shape: string): string | null {
 export const hasDefaultExport = (code: string): boolean =>
   /\bexport\s+default\b|\bexport\s*\{[^}]*\bas\s+default\b/.test(code);
 
+/** The language that the code is evidently written in; null if that is unclear. */
+export function evidentLanguageOf(code: string): 'js' | 'python' | null {
+  const isJs = /^(export|function|const|let) +[\w{[]/m.test(code);
+  const isPython = /^(async +)?def +\w+ *\(/m.test(code);
+  if (isJs === isPython) return null;
+  return isJs ? 'js' : 'python';
+}
+
 /** `name`: the function that the code must define. */
 export function pythonError(code: string, name: 'run' | 'reduce' = 'run'): string | null {
   const shape = name === 'run' ? 'def run(item, task):' : 'def reduce(values, task):';

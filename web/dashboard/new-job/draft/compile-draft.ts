@@ -1,8 +1,8 @@
 // Turns the code of a draft, as it was written, into the code that is tried and submitted.
-import { descriptorOf, type Runtime } from '../../../client/api/runtimes.ts';
+import { descriptorOf, takesSource, type Runtime } from '../../../client/api/runtimes.ts';
 import { compileModule, compileModules } from '../../../data/text/code/lazy-compiler.ts';
 import { checkingOptions } from './checking-draft.ts';
-import { entryError } from './code-validation.ts';
+import { entryError, evidentLanguageOf } from './code-validation.ts';
 import {
   codeOf,
   modulesOf,
@@ -11,6 +11,7 @@ import {
   type DraftValidation,
   type FieldError,
 } from './draft.ts';
+import { runtimeForms } from './runtime-forms.ts';
 
 export type CompiledDraft = DraftValidation & { readonly draft: Draft };
 
@@ -37,8 +38,18 @@ export async function compileDraft(written: Draft): Promise<CompiledDraft> {
       : checking,
   };
   const validation = validateDraft(draft);
+  if (!validation.ok) errors.push(...validation.errors);
   if (errors.length === 0) return { ...validation, draft };
-  return { ok: false, errors: [...errors, ...(validation.ok ? [] : validation.errors)], draft };
+  return { ok: false, errors: errors.map((error) => withLikelyCause(error, written)), draft };
+}
+
+/** A syntax error would mislead somebody who has only chosen the wrong runtime. */
+function withLikelyCause(error: FieldError, draft: Draft): FieldError {
+  if (error.field !== 'Code' || !takesSource(draft.runtime)) return error;
+  const language = evidentLanguageOf(codeOf(draft));
+  if (language === null || language === draft.runtime) return error;
+  const { choice } = runtimeForms[language];
+  return { ...error, message: `This code looks like ${choice}. Choose that as the runtime.` };
 }
 
 async function compileCode(draft: Draft): Promise<string> {

@@ -14,6 +14,7 @@ import {
   defaultChecking,
   type CheckingDraft,
 } from './checking-draft.ts';
+import { evidentLanguageOf } from './code-validation.ts';
 import { filesError, isUsedByRuntime, type DraftFile } from './draft-files.ts';
 import {
   validateInput,
@@ -121,6 +122,18 @@ export const modulesOf = ({ code, entryPath, modules }: Draft): ModuleFile[] => 
 /** The files that the selected runtime uses. */
 export const activeFilesOf = ({ files, runtime }: Draft): DraftFile[] =>
   files.filter((file) => isUsedByRuntime(file, runtime));
+
+/**
+ * The change that selects a runtime. People often paste their code first, so code in the chosen
+ * language moves along, unless it would replace other work.
+ */
+export function choiceOfRuntime(draft: Draft, runtime: Runtime): Partial<Draft> {
+  const [typed, replaced] = [codeOf(draft), draft.code[runtime]];
+  const isFree = replaced === emptyDraft.code[runtime] || replaced.trim() === '';
+  if (!isFree || evidentLanguageOf(typed) !== runtime) return { runtime };
+  const code = { ...draft.code, [draft.runtime]: emptyDraft.code[draft.runtime], [runtime]: typed };
+  return { runtime, code };
+}
 
 /** A trial is local, so it needs no real name. */
 export const forTrial = (draft: Draft): Draft => ({ ...draft, name: 'trial' });

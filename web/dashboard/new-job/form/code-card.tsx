@@ -2,7 +2,7 @@ import { useState, type ReactNode } from 'react';
 import { takesSource } from '../../../client/api/runtimes.ts';
 import type { PickedFile } from '../../components/choose-files.tsx';
 import { useDeps } from '../../shell/deps.ts';
-import { codeOf, activeFilesOf, type Draft } from '../draft/draft.ts';
+import { choiceOfRuntime, codeOf, activeFilesOf, type Draft } from '../draft/draft.ts';
 import { withFiles, type DraftFile } from '../draft/draft-files.ts';
 import { draftStore } from '../draft/draft-store.ts';
 import { droppedFiles } from '../files/dropped-files.ts';
@@ -75,7 +75,10 @@ export function CodeCard({
             </span>
           )}
         </div>
-        <RuntimeField runtime={runtime} onChange={(chosen) => onChange({ runtime: chosen })} />
+        <RuntimeField
+          runtime={runtime}
+          onChange={(chosen) => onChange(choiceOfRuntime(draft, chosen))}
+        />
       </div>
       {!takesSource(runtime) ? (
         <ProgramField
