@@ -63,8 +63,9 @@ export function ReduceCard({ job, mine }: { job: Job; mine: boolean }) {
   const [agreed, agree] = useState(mine);
   const [reduced, setReduced] = useState<ReduceState>(initialState);
   const [round, setRound] = useState(0);
+  const hasFailures = job.progress.failed > 0;
   useEffect(() => {
-    if (!agreed) return undefined;
+    if (!agreed || hasFailures) return undefined;
     let isActive = true;
     job
       .reduced({
@@ -79,11 +80,16 @@ export function ReduceCard({ job, mine }: { job: Job; mine: boolean }) {
     return () => {
       isActive = false;
     };
-  }, [job, round, agreed]);
+  }, [job, round, agreed, hasFailures]);
   return (
     <section className="card stack" aria-label="Reduced result">
       <h2>Reduced result</h2>
-      {!agreed ? (
+      {hasFailures ? (
+        <p className="mute">
+          The reduce step has not run: it needs every result, and{' '}
+          {plural(job.progress.failed, 'item')} failed.
+        </p>
+      ) : !agreed ? (
         <>
           <p className="mute">
             The reduce step combines all results into one value. It runs the submitter’s code in

@@ -65,15 +65,15 @@ test('the table, the histogram and a download follow a filter, and a retry', asy
 });
 
 test.each([
-  ['an item has failed', 'tab 1'],
-  ['the reduce step throws', 'tab 0'],
-])('the JSON download has the results if %s', async (_, failingTab) => {
+  ['an item has failed', 'tab 1', /has not run: it needs every result, and 1 item failed\.$/],
+  ['the reduce step throws', 'tab 0', /No tide.*Run the reduce step again/],
+])('the JSON download has the results if %s', async (_, failingTab, explanation) => {
   const { page } = await openFinished(
     (index, tab) =>
       index === 0 && tab === failingTab ? { ms: 20, error: 'No tide' } : { ms: 20, value: index },
     { inputs: { range: [0, 2] }, reduce: 'export default sum' },
   );
-  await page.part('region', 'Reduced result').shows('No tide');
+  await page.part('region', 'Reduced result').shows(explanation);
   expect(JSON.parse(await page.download('Download JSON'))).toMatchObject({
     results: [{ index: 0 }, { index: 1, value: 1 }],
     reduceError: expect.stringContaining('No tide'),
