@@ -113,7 +113,8 @@ function conditionTest({ column: id, operator, values }: Condition, columns: rea
 
 /** Accepts either decimal sign, and digits that are grouped as the page shows them. */
 function typedNumber(text: string): number | bigint | undefined {
-  const digits = text.replaceAll(/\s/g, '');
+  // Other spaces separate two numbers, and "1 5" must not become 15.
+  const digits = text.replaceAll(/(?<=\d)\s(?=\d{3}(?!\d))|(?<=^[+-])\s/g, '');
   return numberOfText(digits) ?? parseCellNumber(digits, '.') ?? parseCellNumber(digits, ',');
 }
 

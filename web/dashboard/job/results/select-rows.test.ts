@@ -150,6 +150,8 @@ it('reads a condition’s value as people type it', async () => {
   const numbers = tableOf([0.5, 1_200, -2, '7.25']);
   expect(await numbers.filter(where('is', '0,5'))).toEqual([0]);
   expect(await numbers.filter(where('is', '1 200'))).toEqual([1]);
+  expect(await numbers.filter(where('is', '7.2 5'))).toEqual([]);
+  expect(await numbers.filter(where('is', '12 00'))).toEqual([]);
   expect(await numbers.filter(where('between', '', '.5'))).toEqual([0, 2]);
   expect(await numbers.filter(where('>', '7'))).toEqual([1, 3]);
   expect(await numbers.filter(where('>', 'many'))).toEqual([]);
