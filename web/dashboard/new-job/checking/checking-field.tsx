@@ -42,7 +42,7 @@ export function CheckingField({ trial, ...props }: Props & { readonly trial: Tri
           }
         />
       ) : (
-        'Each item is computed once, and its result is not verified.'
+        'Without this, each item is computed once, and its result is not verified.'
       )}
       {recommendsAudit(items) && !isAudited
         ? ' For thousands of items an audit is recommended: it costs little, and holds however many donors lie.'
