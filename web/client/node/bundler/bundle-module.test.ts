@@ -44,6 +44,11 @@ async function sent(name: string, text: string) {
   return bundleModule(await write(name, text), text);
 }
 
+/** Only a job has shared files, and only a job's bundle loses methods. */
+async function sentAsJob(name: string, text: string) {
+  return bundleModule(await write(name, text), text, { shared: {} });
+}
+
 /** Runs the bundle as the sandbox would. */
 async function defaultOf(code: string) {
   const module = (await import(
@@ -97,7 +102,7 @@ test.each([
 ])('a method that is called without its name stays in the bundle: %s', async (text) => {
   await write('inner.mjs', "export const a = 'text';");
   await write('node_modules/caller/index.js', 'module.exports = (one) => one.step();');
-  const { code } = await sent('calls.mjs', `import { a } from './inner.mjs'; ${text}`);
+  const { code } = await sentAsJob('calls.mjs', `import { a } from './inner.mjs'; ${text}`);
   expect((await defaultOf(code))('a')).toBe('text');
 });
 
@@ -105,10 +110,11 @@ test('the unread fields of an object go even if its module also has a class', as
   await write(
     'beside.mjs',
     `export const settings = { size: 9, token: 'secret', key: process.env.KEY ?? 'secret' };
-    export class Store { constructor() { this.rows = []; } }`,
+    export class Store { static token = 'secret'; constructor() { this.rows = []; } }`,
   );
-  const text = "import { settings } from './beside.mjs'; export default () => settings.size;";
-  const { code } = await sent('size.mjs', text);
+  const text = `import { settings, Store } from './beside.mjs';
+    export default () => settings.size + new Store().rows.length;`;
+  const { code } = await sentAsJob('size.mjs', text);
   expect(code).not.toContain('secret');
   expect((await defaultOf(code))(0)).toBe(9);
 });

@@ -74,13 +74,19 @@ function unnamedIn(program: AnyNode, names: Set<string>): Set<string> {
       waiting.set(keyName(node), [...(waiting.get(keyName(node)) ?? []), node]);
       continue;
     }
-    const key =
-      node.type === 'MemberExpression' ? node.property : node.type === 'Property' ? node.key : node;
-    const name = stringOf(key) ?? (key !== node && 'name' in key ? key.name : '');
-    if (names.delete(name)) pending.push(...(waiting.get(name) ?? []));
+    for (const name of namesReadBy(node))
+      if (names.delete(name)) pending.push(...(waiting.get(name) ?? []));
     for (const child of childrenOf(node)) pending.push(child);
   }
   return names;
+}
+
+/** The key of an object literal reads nothing, unlike that of a pattern. */
+function namesReadBy(node: AnyNode): string[] {
+  const textOf = (key: AnyNode) => stringOf(key) ?? ('name' in key ? key.name : '');
+  if (node.type === 'MemberExpression') return [textOf(node.property)];
+  if (node.type !== 'ObjectPattern') return [stringOf(node) ?? ''];
+  return node.properties.flatMap((one) => (one.type === 'Property' ? [textOf(one.key)] : []));
 }
 
 function refusal(member: Member): Edit {
