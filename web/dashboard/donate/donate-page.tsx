@@ -233,7 +233,7 @@ function SessionTotals({ secondTab }: { secondTab: boolean }) {
         </dd>
       </div>
       <div>
-        <dt>Time donated</dt>
+        <dt>Time donated since then</dt>
         <dd>
           {duration(contributed.cpuMs)} <span className="mute">of one core</span>
         </dd>
