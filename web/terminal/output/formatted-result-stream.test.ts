@@ -77,3 +77,30 @@ test("a failure has its fields, with mapped stacks, and none that would break Py
   expect(await errorIn('full')).toEqual({ ...error, stack, cause: { ...texts, stack } });
   expect(await errorIn('typed')).toEqual({ ...texts, input: 1, code: 7, cause: texts });
 });
+
+test('each item of a job from the form keeps its own files, even under one path', async () => {
+  const job = {
+    async *stream() {
+      for (const index of [0, 1]) {
+        const written = [[0, 'log.csv', Uint8Array.of(index), false]];
+        yield { index, value: { 'lull:effects': [index, { written, outputs: ['.'] }] } };
+      }
+    },
+  } as unknown as Job;
+  const read = async (withFiles: boolean) => {
+    const batches = [];
+    for await (const batch of new FormattedResultStream(job, 'json', { withFiles }))
+      batches.push(batch);
+    return {
+      text: batches.flatMap(({ chunks }) => chunks).join(''),
+      files: batches.flatMap(({ files }) => files),
+      omissions: [...new Set(batches.flatMap(({ omissions }) => omissions))],
+    };
+  };
+  expect(await read(true)).toEqual({
+    text: '0\n1\n',
+    files: [0, 1].map((index) => ({ index, path: 'log.csv', bytes: Uint8Array.of(index) })),
+    omissions: [],
+  });
+  expect((await read(false)).omissions).toEqual([expect.stringContaining('--out <folder>')]);
+});

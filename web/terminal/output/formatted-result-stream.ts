@@ -14,7 +14,12 @@ import { resultsCsv } from '../../data/text/csv/results-csv.ts';
 import { toTypedJson } from '../../data/text/json/typed-json.ts';
 import type { OutputFormat } from '../commands/output-flags.ts';
 import { toLineWithAttachments } from './attachments.ts';
-import { areKeptFiles, splitEffects, withoutBookkeeping } from '../../data/values/python/calls.ts';
+import {
+  keptFilesOf,
+  splitEffects,
+  withoutBookkeeping,
+  type WrittenFile,
+} from '../../data/values/python/calls.ts';
 
 /** The limit of the read-ahead buffer. */
 const charsMax = 4 * 1024 * 1024;
@@ -25,6 +30,8 @@ const cellsGuarded =
   'Text that a spreadsheet would evaluate has got a leading apostrophe. For exact cells, use --xlsx or --no-formula-guard.';
 const outputsNotSaved =
   'The results contain files. To save them, repeat the --outputs of the job, or name a folder with it.';
+const keptFilesNotSaved =
+  'The items have written files. To save them, collect the job with "lull results --out <folder>".';
 
 export interface FailedItem {
   readonly index: number;
@@ -173,12 +180,10 @@ export class FormattedResultStream {
       const saved = saveOutputs ? await saveOutputs(received) : received;
       const result =
         'value' in saved ? { ...saved, value: withoutBookkeeping(saved.value) } : saved;
-      if (
-        'value' in saved &&
-        'value' in result &&
-        (splitEffects(result.value).length > 1 || areKeptFiles(splitEffects(saved.value)[1]))
-      )
+      if ('value' in result && splitEffects(result.value).length > 1)
         this.#omissions.add(outputsNotSaved);
+      const kept = 'value' in saved ? keptFilesOf(saved.value) : [];
+      if (kept.length > 0 && !withFiles) this.#omissions.add(keptFilesNotSaved);
       // Only its position ties a bare value to its item, so items without a result keep their
       // lines.
       if (this.form === 'json' && !asCompleted)
@@ -186,7 +191,7 @@ export class FormattedResultStream {
       next = result.index + 1;
       count++;
       if ('error' in result) this.#fail(result);
-      else if (withFiles) await this.#addFiles(result.index, result.value);
+      else if (withFiles) await this.#addFiles(result.index, result.value, kept);
       else if (this.form === 'stdout' && printedOf(result.value)?.files.length)
         this.#hasLeftFiles = true;
       if ('value' in result || this.form === 'logs') this.#addLogs(result);
@@ -283,10 +288,11 @@ export class FormattedResultStream {
     for (const line of logs) this.#unread.chars += line.length;
   }
 
-  async #addFiles(index: number, value: unknown): Promise<void> {
-    const files = printedOf(value)?.files ?? [];
-    for (const [path, file] of files) {
-      const bytes = fileBytes(file) ?? new Uint8Array(await file.arrayBuffer());
+  async #addFiles(index: number, value: unknown, kept: readonly WrittenFile[]): Promise<void> {
+    const files = [...kept];
+    for (const [path, file] of printedOf(value)?.files ?? [])
+      files.push([path, fileBytes(file) ?? new Uint8Array(await file.arrayBuffer())]);
+    for (const [path, bytes] of files) {
       this.#unread.files.push({ index, path, bytes });
       this.#unread.chars += bytes.length;
     }

@@ -5,7 +5,7 @@ import { asFileFailure } from '../../client/node/check-file-access.ts';
 import type { CommandContext } from '../command-context.ts';
 import { UsageError } from '../commands/definition.ts';
 import type { InputFiles } from '../input/input-files.ts';
-import { splitEffects } from '../../data/values/python/calls.ts';
+import { areKeptFiles, splitEffects } from '../../data/values/python/calls.ts';
 import { OutputError } from '../output/stdout-writer.ts';
 import {
   LocalPython,
@@ -72,7 +72,8 @@ export class PythonOutputs {
   async save(job: string, result: Result): Promise<Result> {
     if ('error' in result) return result;
     const [value, effects] = splitEffects(result.value);
-    if (effects === undefined) return result;
+    // Kept files belong to their item, as a program's do, and so go to --out.
+    if (effects === undefined || areKeptFiles(effects)) return result;
     // The stream of results reports what no flag has asked to save.
     const isUnsaved = ['written', 'stdout'].some((field) => field in Object(effects));
     if (isUnsaved && this.options.outputs.length === 0) return result;

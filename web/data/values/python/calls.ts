@@ -34,8 +34,10 @@ const bookkeeping = new Set('drawn globbed listed missing outputs read uses vari
 export const areKeptFiles = (effects: unknown): boolean =>
   fieldOf(fieldOf(effects, 'outputs'), '0') === '.';
 
+export type WrittenFile = readonly [path: string, content: Uint8Array];
+
 /** The files that a result carries beside its value, by their paths. */
-export function writtenFilesOf(result: unknown): (readonly [path: string, content: Uint8Array])[] {
+export function writtenFilesOf(result: unknown): WrittenFile[] {
   const effects = splitEffects(result)[1];
   const written = fieldOf(effects, 'written');
   return (Array.isArray(written) ? written : []).flatMap((entry: unknown) => {
@@ -46,6 +48,9 @@ export function writtenFilesOf(result: unknown): (readonly [path: string, conten
     return typeof name === 'string' && content instanceof Uint8Array ? [[name, content]] : [];
   });
 }
+
+export const keptFilesOf = (result: unknown): WrittenFile[] =>
+  areKeptFiles(splitEffects(result)[1]) ? writtenFilesOf(result) : [];
 
 /** The bare value, unless the result has effects that its reader could miss. */
 export function withoutBookkeeping(result: unknown): unknown {

@@ -60,6 +60,8 @@ class JobOutputs:
         # Outputs are matched by position, so their names may differ from the submitter's.
         outputs, theirs = self.session.workspace.outputs, list(effects.outputs)
         ours = [os.path.basename(path) for path in outputs]
+        if theirs == ["."]:
+            raise LullError('Each item has its own files. Save them with "lull results --out".')
         if theirs and (
             len(ours) != len(theirs) or any(a != b and a in theirs for a, b in zip(ours, theirs))
         ):
