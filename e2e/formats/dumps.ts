@@ -66,6 +66,7 @@ export const since = {
   fileDates: 24,
   thirdVotingRules: 25,
   drafts: 26,
+  keptFiles: 26,
 } as const;
 
 /** Longer than one segment. */

@@ -251,6 +251,14 @@ async function finishJobs(page: Page): Promise<Record<string, JobContents>> {
       transient: true,
     });
   if (has('pythonCalls')) await read(await callFromPython(page));
+  if (has('keptFiles'))
+    await run({
+      name: 'With kept files',
+      runtime: 'python',
+      code: 'import pathlib\ndef run(item, task): return pathlib.Path("tide.txt").write_text(item)',
+      inputs: { items: ['ebb'] },
+      keepFiles: true,
+    });
   if (has('shards')) {
     const table = await putText(page, 'gene,dose\nTP53,1.10\nBRCA1,2\n');
     await run({
