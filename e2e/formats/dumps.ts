@@ -33,6 +33,7 @@ export const formats = new Map([
   [23, '2f3301a6'],
   [24, 'f4344fc6'],
   [25, '709ba33d'],
+  [26, '012c5e9a'],
 ]);
 
 /** The first format that has each of these. */
