@@ -50,7 +50,8 @@ export async function useFormAndResults(tab: Controls): Promise<void> {
   await shows(/6.?600/);
   await click(named('Submit job'));
 
-  await shows('3 rows.');
+  // The table moves up when the job ends, and the drivers do not wait for an element to be still.
+  await shows(/took \d.*cow600.*3 rows\./);
   await click('//*[@role="columnheader"][@title="kg"]/button');
   await click(named('Search the results'));
   await tab.type('c');
