@@ -96,7 +96,7 @@ test("a file's URL is Node's, and both fs and fetch read it", async () => {
 });
 
 test('descriptors read a shared file as in Node', async () => {
-  const job = (path: string) => `import fs from 'node:fs';
+  const job = (path: string, closed: string) => `import fs from 'node:fs';
     import { open } from 'node:fs/promises';
     import { promisify } from 'node:util';
     const path = ${JSON.stringify(path)};
@@ -111,7 +111,7 @@ test('descriptors read a shared file as in Node', async () => {
       seen.push(fs.fstatSync(fd).size, fs.readFileSync(fd, 'utf8'), fs.readSync(fd, buffer));
       fs.closeSync(fd);
       await promisify(fs.close)(await promisify(fs.open)(path));
-      seen.push(await promisify(fs.fstat)(fd).catch(({ code }) => code), await open(path + '.none').catch(({ code }) => code));
+      seen.push(await promisify(fs.fstat)(${closed}).catch(({ code }) => code), await open(path + '.none').catch(({ code }) => code));
       const handle = await open(path);
       note((await handle.read(buffer)).bytesRead);
       seen.push((await handle.stat()).size);
@@ -120,8 +120,9 @@ test('descriptors read a shared file as in Node', async () => {
       return seen;
     };`;
   const file = fileURLToPath(import.meta.url);
-  const { run } = await bundle(job('text'), {}, { text: await readFile(file) });
-  expect(await run()).toEqual(await runInNode(job(file)));
+  const { run } = await bundle(job('text', 'fd'), {}, { text: await readFile(file) });
+  // In Node, another thread of the test runner may already have reused the closed descriptor.
+  expect(await run()).toEqual(await runInNode(job(file, '2 ** 30')));
 });
 
 test('a stream opens its file unasked, and reads a range of it, as in Node', async () => {
