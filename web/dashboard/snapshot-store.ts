@@ -85,7 +85,7 @@ export interface DashboardSnapshot {
   readonly runsApp: boolean;
   /** null until the ledger has responded. */
   readonly jobs: readonly JobSummary[] | null;
-  /** For the jobs that a page has looked for, whether the last search found them. */
+  /** Records whether the last search found each job that a page has looked for. */
   readonly isJobFound: Readonly<Record<string, boolean>>;
   /**
    * Jobs from before this time may have advanced while the page was closed. 0 once the tab has met

@@ -81,7 +81,7 @@ export function displayStatusOf(
   };
 }
 
-/** For where there is no badge: 'done, 3 of 10 items failed'. */
+/** Formats the state as plain text, such as 'done, 3 of 10 items failed'. */
 export const formatDisplayState = ({ state, beside }: DisplayState): string =>
   beside === '' ? state : `${state}${state === 'waiting' ? '' : ','} ${beside}`;
 

@@ -65,7 +65,7 @@ function computesMethod(node: AnyNode, parent: AnyNode): boolean {
   return node.property.type !== 'Literal' && (isCalled || mayBeInstance || buildsName);
 }
 
-/** Those of `names` that only the members with such names mention. */
+/** Returns the `names` that no code reads, except members that are themselves never read. */
 function unnamedIn(program: AnyNode, names: Set<string>): Set<string> {
   const waiting = new Map<string, AnyNode[]>();
   const pending = [program];

@@ -43,7 +43,7 @@ export interface JobOutcomes {
 
 export interface Demand {
   readonly items?: readonly number[];
-  /** With 'results', inputs that are files or bytes are not fetched, because they may be large. */
+  /** 'results' skips the inputs that are files or bytes, because they may be large. */
   readonly all?: 'results' | 'results and inputs' | undefined;
 }
 

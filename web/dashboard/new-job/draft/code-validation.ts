@@ -7,7 +7,7 @@ const tooLong = `The code exceeds ${codeBytesMax / 2 ** 20} MiB. Move large data
 
 const withoutComments = (code: string) => code.replace(/\/\*[\s\S]*?\*\/|^\s*\/\/.*$/gm, '');
 
-/** For a module whose imports will be linked. */
+/** Checks a job's entry module, which may have imports because they are linked later. */
 export function entryError(code: string, shape: string): string | null {
   if (code.trim() === '') return `There is no code. Write an ES module: export default ${shape}`;
   if (code.length > codeBytesMax) return tooLong;

@@ -73,7 +73,7 @@ export class DraftStore {
     return this.#withKey(key)?.draft;
   }
 
-  /** With `key`, it changes that draft even if the form has moved on to another. */
+  /** Edits the draft with this `key`, even if the form now shows another. */
   change(part: Partial<Draft>, key = this.#shown.key): void {
     void this.#withKey(key)?.edit(part);
     this.#publish();
@@ -140,7 +140,7 @@ export class DraftStore {
     await Promise.all(unsaved.map((open) => open.save()));
   }
 
-  /** For a page that is closing. Returns false if work would be lost. */
+  /** Saves without waiting, as a closing page must. Returns false if work would be lost. */
   saveNow(): boolean {
     return [...this.#open].map((open) => open.saveNow()).every(Boolean);
   }

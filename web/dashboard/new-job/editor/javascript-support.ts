@@ -109,7 +109,7 @@ export const javascriptLanguage = (
   },
 });
 
-/** For an app or an imported file, which need no default export and get no job's `task`. */
+/** Apps and imported files use this, because they need no default export and get no `task`. */
 export const moduleLanguage: EditorLanguage = {
   extensions: [
     javascript({ typescript: true }),
