@@ -19,7 +19,7 @@ const entries = { main: page('index.html'), embed: page('embed.html') };
 
 /** Set by `npm run dev`. */
 const devServer = process.env['LULL_DEV_SERVER'];
-const serverRoutes = String.raw`^/(directory|peerjs|reports|health|metrics|engines/packages|wheels|[\w.-]+\.(json|whl|tgz))(/|\?|$)`;
+const serverRoutes = String.raw`^/(directory|peerjs|reports|health|metrics|engines/packages|registry|wheels|[\w.-]+\.(json|whl|tgz))(/|\?|$)`;
 
 const sources = '{web,worker,signaling,e2e}';
 /** Tests of the full suite that use only virtual time, and so can run in the background. */
@@ -141,7 +141,7 @@ export default defineConfig({
     environment: 'node',
     setupFiles: ['./web/dev/runners/unit-setup.ts', './web/kernel/testing/print-decisions.ts'],
     // No test may download from the internet.
-    env: { PYTHON_MIRROR: 'off' },
+    env: { PYTHON_MIRROR: 'off', REGISTRY_NPM: 'off', REGISTRY_PYPI: 'off' },
     // Only against hangs: tests have their deadlines in virtual time.
     testTimeout: 180_000,
     hookTimeout: 180_000,

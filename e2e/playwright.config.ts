@@ -5,7 +5,8 @@ import { record } from '../web/dev/runners/step-records.ts';
 // browser-sandbox.spec.ts tests both cases.
 if (process.getuid?.() === 0) process.env['LULL_NO_SANDBOX'] = '1';
 // No test may download from the internet. Those that need packages start a mirror of their own.
-process.env['PYTHON_MIRROR'] = 'off';
+for (const source of ['PYTHON_MIRROR', 'REGISTRY_NPM', 'REGISTRY_PYPI'])
+  process.env[source] = 'off';
 // Each worker loads this file. The CPU time of its browsers and servers counts for its spec file.
 const worker = process.env['TEST_WORKER_INDEX'];
 if (worker !== undefined) record({ worker, task: process.pid });

@@ -70,12 +70,26 @@ export interface ServerLimits {
    */
   readonly storesRememberedMax: number;
   readonly siteBytesMax: number;
-  /** The size of one Python package from a mirror. */
+  /** The size of one package from a mirror or a registry. */
   readonly packageBytesMax: number;
   /** A download fails after this long without a byte. */
   readonly packageStallMs: number;
   /** A request waits this long for a download before the client is told to retry. */
   readonly packageWaitMs: number;
+
+  /** The size of a package's list of versions, as its registry sends it. */
+  readonly registryMetadataBytesMax: number;
+  /** A list of versions is used for this long before the registry is asked again. */
+  readonly registryMetadataFreshMs: number;
+  readonly registryCacheBytesMax: number;
+  /** Further downloads wait for their turn. */
+  readonly registryDownloadsMax: number;
+  /** The size of one package on a public site. Only such a site has the two limits below, too. */
+  readonly registryPublicBytesMax: number;
+  /** What the site downloads and sends, together. One address may use a tenth. */
+  readonly registryBytesPerDayMax: number;
+  /** Requests per address. */
+  readonly registryRequestRate: Rate;
 
   /**
    * Keys announced by this server's clients. A snapshot of them must fit Redis's default pub/sub
@@ -159,6 +173,14 @@ export const defaultServerLimits: ServerLimits = {
   packageBytesMax: 256 * 2 ** 20,
   packageStallMs: 30_000,
   packageWaitMs: 20_000,
+
+  registryMetadataBytesMax: 64 * 2 ** 20,
+  registryMetadataFreshMs: 300_000,
+  registryCacheBytesMax: 2 * 2 ** 30,
+  registryDownloadsMax: 8,
+  registryPublicBytesMax: 64 * 2 ** 20,
+  registryBytesPerDayMax: 10 * 2 ** 30,
+  registryRequestRate: { burst: 2_000, perSecond: 5 },
 
   trackerKeysMax: 400_000,
   trackerKeysPerAddressMax: 32_768,

@@ -10,6 +10,7 @@ import type { ClusterBroker } from './cluster/server-cluster.ts';
 import { proxyFor } from './http/outbound-proxy.ts';
 import type { MirrorOptions } from './http/package-cache.ts';
 import { redisBroker } from './cluster/redis-broker.ts';
+import { registrySettingsOf } from './registry/registry-settings.ts';
 import type { ServerOptions } from './server.ts';
 import * as v from 'valibot';
 import { ratesSchema, type Rates } from '../web/kernel/protocol/operator/price-schema.ts';
@@ -57,6 +58,8 @@ export function optionsFromEnvironment(
     0,
     relayGibPerDayMax,
   );
+  const gibibytes = (name: string, defaultBytes: number) =>
+    integer(environment, name, defaultBytes / 2 ** 30, 1, 1_000_000) * 2 ** 30;
   return {
     port: integer(environment, 'PORT', 8787, 0, 65_535),
     host,
@@ -72,6 +75,7 @@ export function optionsFromEnvironment(
     operatorDirectory: environment.OPERATOR_DIRECTORY || null,
     packagesDirectory: environment.PYTHON_PACKAGES || null,
     packagesMirror: packagesMirror(environment),
+    registries: registrySettingsOf(environment, join(cacheOf(environment), 'registries')),
     ...(environment.SHARE_ENGINES === '1' && { sharesEngines: true }),
     broker: broker(environment),
     region: environment.REGION ?? '',
@@ -82,6 +86,14 @@ export function optionsFromEnvironment(
       groupPeersMax: integer(environment, 'GROUP_PEERS_MAX', groupPeersMax, 1, groupPeersMax),
       mergeAfterMs: mergeAfterSeconds * 1_000,
       relayBytesPerDayMax: relayGibPerDay * 2 ** 30,
+      registryCacheBytesMax: gibibytes(
+        'REGISTRY_CACHE_GIB',
+        defaultServerLimits.registryCacheBytesMax,
+      ),
+      registryBytesPerDayMax: gibibytes(
+        'REGISTRY_GIB_PER_DAY',
+        defaultServerLimits.registryBytesPerDayMax,
+      ),
       socketsMax,
       socketsPerAddressMax,
       trackerKeysPerAddressMax:
@@ -117,19 +129,19 @@ function proxyHopsOf({ TRUST_PROXY }: Environment, warn: (message: string) => vo
   return 0;
 }
 
+const cacheOf = ({ CACHE_DIRECTORY, XDG_CACHE_HOME, LOCALAPPDATA }: Environment): string =>
+  CACHE_DIRECTORY || join(XDG_CACHE_HOME || LOCALAPPDATA || join(homedir(), '.cache'), 'lull');
+
 function packagesMirror(environment: Environment): MirrorOptions | null {
-  const { PYTHON_MIRROR, CACHE_DIRECTORY, XDG_CACHE_HOME, LOCALAPPDATA } = environment;
-  const address = PYTHON_MIRROR || officialPackagesUrl;
+  const address = environment.PYTHON_MIRROR || officialPackagesUrl;
   if (address === 'off') return null;
   if (!/^https?:\/\/[^@?#]+$/.test(address) || !URL.canParse(address))
     throw new Error(
       'PYTHON_MIRROR must be "off", or the http(s) address of a folder of wheels, without a password or a query.',
     );
-  const cache =
-    CACHE_DIRECTORY || join(XDG_CACHE_HOME || LOCALAPPDATA || join(homedir(), '.cache'), 'lull');
   return {
     url: address.replace(/\/?$/, '/'),
-    cacheDirectory: join(cache, 'python-packages'),
+    cacheDirectory: join(cacheOf(environment), 'python-packages'),
     proxyFor: (url) => proxyFor(url, environment),
   };
 }

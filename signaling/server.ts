@@ -23,6 +23,8 @@ import { ServerMetrics } from './metrics.ts';
 import { openOperatorApi } from './operator/operator-api.ts';
 import { ServerCluster, type ClusterBroker } from './cluster/server-cluster.ts';
 import { PythonPackageServer, type PackageSources } from './http/python-package-server.ts';
+import { RegistryServer } from './registry/registry-server.ts';
+import type { RegistrySettings } from './registry/registry-settings.ts';
 import { RequestHandler } from './http/request-handler.ts';
 import { openNpmPackage } from './http/npm-package.ts';
 import { packageVersionOf } from './http/package-paths.ts';
@@ -64,6 +66,8 @@ export interface ServerOptions extends PackageSources {
   readonly previousSitesDirectory?: string;
   /** The clone or installed package to serve as the npm package. */
   readonly packageDirectory?: string | undefined;
+  /** If absent, the site passes on no packages of npm or PyPI. */
+  readonly registries?: RegistrySettings | undefined;
   /** Where `npm run wheels` writes. */
   readonly wheelsDirectory?: string;
   /** Passed on to the tabs unchanged. */
@@ -185,6 +189,14 @@ export async function startServer(options: ServerOptions): Promise<RunningServer
           report: options.report,
         });
   const admission = new Admission(options.onlyNetwork);
+  const registries = new RegistryServer({
+    settings: options.registries,
+    audience: admission.isPrivate ? 'members' : isReachable(options) ? 'public' : 'loopback',
+    proxyHops: options.proxyHops,
+    limits,
+    nowMs,
+    report: options.report,
+  });
   const directory = new GroupDirectory(
     limits,
     metrics,
@@ -239,6 +251,7 @@ export async function startServer(options: ServerOptions): Promise<RunningServer
     turn: () => (turn === null ? null : turnCredentials(turn, limits.turnSeconds, Date.now())),
     operator,
     packages,
+    registries: (...request) => registries.handle(...request),
     packageVersion,
     npmPackage,
     wheels: new PlatformWheels(options.wheelsDirectory, packageVersion),
@@ -350,6 +363,7 @@ export async function startServer(options: ServerOptions): Promise<RunningServer
       introductions.close();
       stun?.close();
       packages.close();
+      registries.close();
       server.closeIdleConnections();
       setTimeout(() => server.closeAllConnections(), 500).unref();
     }));

@@ -36,6 +36,8 @@ export class Laptop {
       'PYTHONUNBUFFERED=1',
       'ICE_SERVERS=[]',
       'PYTHON_MIRROR=off',
+      'REGISTRY_NPM=off',
+      'REGISTRY_PYPI=off',
     ];
   }
 

@@ -50,6 +50,8 @@ export class Wine {
       NODE_SKIP_PLATFORM_CHECK: '1',
       NODE_OPTIONS: `--require "Z:${import.meta.dirname}/wine-workarounds.cjs"`,
       PYTHON_MIRROR: 'off',
+      REGISTRY_NPM: 'off',
+      REGISTRY_PYPI: 'off',
       PIP_NO_INDEX: '1',
       npm_config_update_notifier: 'false',
     };

@@ -1,10 +1,9 @@
 // Serves Python packages from the operator's folder, or else those in the lock file from a mirror.
 // They can be hundreds of megabytes, so files are read on demand. Only names known at startup are
 // served: no requested path ever reaches the disk.
-import { open, readdir, readFile } from 'node:fs/promises';
+import { readdir, readFile } from 'node:fs/promises';
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { join } from 'node:path';
-import { pipeline } from 'node:stream/promises';
 import {
   formerLockFileName,
   formerPackagesUrl,
@@ -17,10 +16,11 @@ import {
   type PackageDelay,
 } from '../../web/data/values/python/pyodide-lock-file.ts';
 import type { ServerLimits } from '../limits.ts';
-import { selectBytes } from './byte-range.ts';
-import { DownloadError, PackageCache, type MirrorOptions } from './package-cache.ts';
+import { longPoll, sendFile, sendJson } from './package-responses.ts';
+import { PackageCache, type MirrorOptions } from './package-cache.ts';
 import { fileHeaders } from './security-headers.ts';
 import type { BuiltSite } from './site-files.ts';
+import { DownloadError } from './upstream.ts';
 import { wheelMetadata } from './wheel-metadata.ts';
 
 export interface PackageSources {
@@ -31,7 +31,6 @@ export interface PackageSources {
   readonly report: (message: string) => void;
 }
 
-const jsonType = 'application/json; charset=utf-8';
 const mirrorProbeMs = 5_000;
 const packageFileName = /^[\w.+-]+\.(?:whl|zip)$/;
 
@@ -127,29 +126,22 @@ export class PythonPackageServer {
     this.cache?.close();
   }
 
-  /** A long poll: a slow download must outlast the timeouts of clients and proxies. */
   async #fromCache(
     cache: PackageCache,
     locked: LockedPackage,
     send: (path: string) => Promise<void>,
     response: ServerResponse,
   ): Promise<void> {
-    let timer: NodeJS.Timeout | undefined;
-    const waited = new Promise<undefined>(
-      (resolve) => (timer = setTimeout(() => resolve(undefined), this.waitMs)),
-    );
     try {
-      const path = await Promise.race([cache.pathOf(locked), waited]).finally(() =>
-        clearTimeout(timer),
-      );
-      if (path === undefined) sendJson(response, 503, { downloading: true });
+      const path = await longPoll(cache.pathOf(locked), this.waitMs);
+      if (path === undefined) sendJson(response, 503, { downloading: true } satisfies PackageDelay);
       else await send(path);
     } catch (error) {
       if (error instanceof DownloadError)
         return sendJson(response, 502, {
           problem: error.message,
           ...(error.isRetryable && { transient: true }),
-        });
+        } satisfies PackageDelay);
       if ((error as NodeJS.ErrnoException).code !== 'ENOENT') throw error;
       cache.evict(locked);
       await this.#fromCache(cache, locked, send, response);
@@ -185,42 +177,10 @@ async function packagesIn(directory: string): Promise<Map<string, string>> {
   return new Map(wanted.map((name) => [name, join(directory, name)]));
 }
 
-async function sendFile(
-  path: string,
-  request: IncomingMessage,
-  response: ServerResponse,
-): Promise<void> {
-  const file = await open(path);
-  try {
-    const type = path.endsWith('.json') ? jsonType : 'application/octet-stream';
-    const { status, headers, start, end } = selectBytes(request, (await file.stat()).size);
-    response.writeHead(status, {
-      ...fileHeaders(),
-      ...headers,
-      'Content-Type': type,
-      'Cache-Control': 'no-cache',
-    });
-    if (request.method === 'HEAD' || start === end) response.end();
-    else await pipeline(file.createReadStream({ start, end: end - 1 }), response);
-  } finally {
-    await file.close();
-  }
-}
-
 async function sendMetadata(path: string, response: ServerResponse): Promise<void> {
   const metadata = await wheelMetadata(path);
   const headers = { 'Content-Type': 'text/plain; charset=utf-8', 'Cache-Control': 'no-cache' };
   response.writeHead(200, { ...fileHeaders(), ...headers }).end(metadata);
-}
-
-function sendJson(
-  response: ServerResponse,
-  status: number,
-  body: PackageDelay | Partial<LockFile>,
-): void {
-  response
-    .writeHead(status, { ...fileHeaders(), 'Content-Type': jsonType, 'Cache-Control': 'no-store' })
-    .end(JSON.stringify(body));
 }
 
 function parseLockFile(text: string): Partial<LockFile> | undefined {

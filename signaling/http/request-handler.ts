@@ -4,6 +4,7 @@ import type { IncomingMessage, ServerResponse } from 'node:http';
 import { promisify } from 'node:util';
 import { brotliCompress, constants } from 'node:zlib';
 import { lockFileName, packagesPath } from '../../web/data/values/python/pyodide-lock-file.ts';
+import { registryPath } from '../../web/data/packages/registry-protocol.ts';
 import { privateSiteMessage } from '../../web/kernel/lib/identity/invite-link.ts';
 import {
   embedHeaders,
@@ -34,6 +35,8 @@ export interface RequestHandlerContext {
   readonly operator?: Pick<OperatorApi, 'lists' | 'handle'> | undefined;
   /** Python packages in addition to those built into the site. */
   readonly packages?: PythonPackageServer | undefined;
+  /** Answers every request under `registryPath`. */
+  readonly registries: (path: string, request: IncomingMessage, response: ServerResponse) => void;
   /** Of the npm package and the Python wheel. */
   readonly packageVersion: string;
   readonly npmPackage?: NpmPackage | undefined;
@@ -149,6 +152,7 @@ export class RequestHandler {
           'text/plain; version=0.0.4; charset=utf-8',
         );
     }
+    if (path.startsWith(registryPath)) return this.context.registries(path, request, response);
     if (
       path.startsWith(packagesPath) &&
       this.context.packages?.handle(path, request, response) === true
@@ -302,6 +306,7 @@ export class RequestHandler {
 const isForMembers = (path: string, { method }: IncomingMessage): boolean =>
   path === '/metrics' ||
   path === '/turn.json' ||
+  path.startsWith(registryPath) ||
   (path === '/reports' && method === 'POST') ||
   (path.startsWith(packagesPath) && path !== packagesPath + lockFileName);
 

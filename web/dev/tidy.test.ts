@@ -126,6 +126,7 @@ const layers: readonly {
   },
   { layer: 'values', files: /^web\/data\/values\//, uses: ['lib'] },
   { layer: 'http', files: /^web\/data\/http\//, uses: ['lib'] },
+  { layer: 'packages', files: /^web\/data\/packages\//, uses: ['lib', 'http'] },
   { layer: 'site data', files: /^web\/adapters\/storage\/site-data\.ts$/, uses: [] },
   {
     layer: 'adapters',
@@ -267,7 +268,7 @@ const layers: readonly {
   {
     layer: 'signaling',
     files: /^signaling\//,
-    uses: ['lib', 'values', 'protocol', 'loader', 'http'],
+    uses: ['lib', 'values', 'protocol', 'loader', 'http', 'packages'],
   },
 ];
 const layerOf = (file: string) => layers.find(({ files }) => files.test(file));

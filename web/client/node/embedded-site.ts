@@ -18,7 +18,7 @@ export async function startEmbeddedSite(
   env: Environment,
   networkKey = randomBytes(networkKeyBytes).toString('hex'),
 ): Promise<EmbeddedSite> {
-  const { PYTHON_PACKAGES, PYTHON_MIRROR, CACHE_DIRECTORY } = env;
+  const { PYTHON_PACKAGES, PYTHON_MIRROR, REGISTRY_NPM, REGISTRY_PYPI, CACHE_DIRECTORY } = env;
   const options = optionsFromEnvironment({
     ...Object.fromEntries(
       Object.entries(env).filter(([name]) => /^(?:https?|no)_proxy$/i.test(name)),
@@ -26,6 +26,8 @@ export async function startEmbeddedSite(
     PORT: '0',
     PYTHON_PACKAGES,
     PYTHON_MIRROR,
+    REGISTRY_NPM,
+    REGISTRY_PYPI,
     CACHE_DIRECTORY: CACHE_DIRECTORY || cacheFolder(env),
   });
   // For the loopback address: see chromium/site-args.ts.

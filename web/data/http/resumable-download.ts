@@ -55,8 +55,11 @@ export class ResumableDownload {
    * Returns the whole file. After a rejection, another call resumes the download.
    * @throws as `chunks` does
    */
-  async blob(onProgress: (doneBytes: number, totalBytes: number) => void): Promise<Blob> {
-    for await (const chunk of this.chunks()) {
+  async blob(
+    onProgress: (doneBytes: number, totalBytes: number) => void,
+    signal?: AbortSignal,
+  ): Promise<Blob> {
+    for await (const chunk of this.chunks(signal)) {
       this.#parts.push(chunk);
       onProgress(this.#doneBytes, this.#totalBytes ?? this.#doneBytes);
     }

@@ -6,7 +6,8 @@ import { ensureBrowser } from '../../client/node/chromium/browser.mjs';
 import { ensureInstalled, ensureReady, orExit } from '../../terminal/prepare.mjs';
 
 // Demos and benchmarks download nothing unless a mirror is named.
-process.env['PYTHON_MIRROR'] ||= 'off';
+for (const source of ['PYTHON_MIRROR', 'REGISTRY_NPM', 'REGISTRY_PYPI'])
+  process.env[source] ||= 'off';
 
 const parent = process.ppid;
 const argv = process.argv.slice(2);

@@ -29,7 +29,7 @@ pytest_plugins = ["step_records"]
 HERE = pathlib.Path(__file__).parent
 SCIENTIFIC_PACKAGES = {"numpy", "pandas", "scipy", "scikit_learn", "matplotlib"}
 # No test may download from the internet.
-os.environ.update(PYTHON_MIRROR="off", PIP_NO_INDEX="1")
+os.environ.update(PYTHON_MIRROR="off", REGISTRY_NPM="off", REGISTRY_PYPI="off", PIP_NO_INDEX="1")
 
 
 @pytest.fixture(autouse=True)

@@ -31,6 +31,8 @@ async function start(args: readonly string[], settings: Record<string, string> =
     SITE_DIRECTORY: site.directory,
     XDG_DATA_HOME: site.directory,
     PYTHON_MIRROR: 'off',
+    REGISTRY_NPM: 'off',
+    REGISTRY_PYPI: 'off',
     ...settings,
   };
   const joined = new Promise<ServeTask>((resolve) => (onJoin = resolve));

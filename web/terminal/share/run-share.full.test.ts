@@ -21,7 +21,13 @@ test("makes a private link, shows who joins, and serves this machine's programs"
   const certificate = join(lab.home, 'tunnel.pem');
   await loadOrCreateLanCertificate(certificate, ['127.0.0.2'], Date.now());
   await writeFile(join(lab.home, 'tunnel.mjs'), tunnel);
-  const env = { NODE_EXTRA_CA_CERTS: certificate, ICE_SERVERS: '[]', PYTHON_MIRROR: 'off' };
+  const env = {
+    NODE_EXTRA_CA_CERTS: certificate,
+    ICE_SERVERS: '[]',
+    PYTHON_MIRROR: 'off',
+    REGISTRY_NPM: 'off',
+    REGISTRY_PYPI: 'off',
+  };
   const node = (...args: string[]) => lab.run(process.execPath, args, { env });
   const shareArgs = ['share', '--port=0', `--tunnel="${process.execPath}" tunnel.mjs {port}`];
 
