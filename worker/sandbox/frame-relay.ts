@@ -31,14 +31,12 @@ import { CodeCacheWriter } from './code-cache-writer.ts';
 import { TicketIssuer } from './memory-tickets.ts';
 import { PausableClock } from './pausable-clock.ts';
 import { PauseVerifier } from './pause-verifier.ts';
+import { ReadTime } from './read-time.ts';
 import { SafepointController } from './safepoint-controller.ts';
 import { SleepMeter } from './sleep-meter.ts';
 import { WorkerThrottle } from './worker-throttle.ts';
 
 type WorkerEvent = Exclude<ReturnType<typeof parseWorkerMessage>, undefined | { t: 'idle' }>;
-
-/** A smaller read counts as this many bytes. */
-const awaitedBytesMin = 64 * 1024;
 
 function relay(host: MessagePort): void {
   const worker = new Worker(blobUrl([taskRuntime]));
@@ -51,6 +49,8 @@ function relay(host: MessagePort): void {
   const unthrottledClock = new PausableClock(runningClock.now);
   /** For time limits. It also stands still during a sleep; each ping reads it. */
   const itemClock = new SleepMeter(unthrottledClock.now);
+  let readTime = new ReadTime(() => itemClock.now());
+  const chargedNow = () => itemClock.now() - readTime.excusedMs;
   let job: SandboxJob | undefined;
   let urls: string[] = [];
   let cacheWriter: CodeCacheWriter | undefined;
@@ -70,14 +70,6 @@ function relay(host: MessagePort): void {
   let pendingPreloads = 0;
   /** The Worker's pending read requests. */
   const pendingReads = new Set<number>();
-  /**
-   * The pending reads whose wait does not count as the Worker's time, and since when there have
-   * been any. Each byte of the job's files may be awaited once; otherwise code that keeps reading
-   * would never time out.
-   */
-  const awaited = new Set<number>();
-  let awaitedSince = 0;
-  let unreadBytes = 0;
   let tokens = chatterBurstMax;
   let refilledAt = clock.now();
   let memoryReports = 0;
@@ -157,11 +149,7 @@ function relay(host: MessagePort): void {
       if (pendingReads.size >= pendingRequestsMax || pendingReads.has(request.id))
         return die('flood', 'The code made too many requests at once.');
       pendingReads.add(request.id);
-      if (unreadBytes > 0) {
-        if (awaited.size === 0) awaitedSince = itemClock.now();
-        awaited.add(request.id);
-        unreadBytes -= Math.max(request.range.end - request.range.from, awaitedBytesMin);
-      }
+      readTime.onRequest(request.id, request.range);
       return sendToPage(request);
     }
     const expected = running &&
@@ -209,7 +197,7 @@ function relay(host: MessagePort): void {
         const { results, sleptMs } = itemClock.deduct(message.results);
         if (sleptMs > 0) sendToWorker({ t: 'slept', ms: sleptMs });
         running!.next += results.ends.length;
-        sinceMs = itemClock.now();
+        sinceMs = chargedNow();
         const event = { type: 'results', results } as const;
         sendToPage({ t: 'event', event, lines: message.lines }, [
           results.bytes.buffer,
@@ -263,9 +251,9 @@ function relay(host: MessagePort): void {
         cacheWriter ??=
           codeCache && new CodeCacheWriter(codeCache as Blob, (update) => host.postMessage(update));
         job = message.job;
-        unreadBytes = (job.shared ?? []).reduce((sum, { bytes }) => sum + bytes, 0);
+        readTime = new ReadTime(() => itemClock.now());
         loading = true;
-        sinceMs = itemClock.now();
+        sinceMs = chargedNow();
         const url = blobUrl([job.code as string | Uint8Array<ArrayBuffer>]);
         const moduleUrls = modules.map((source) => blobUrl([source as Blob]));
         urls = [url, ...moduleUrls];
@@ -277,8 +265,7 @@ function relay(host: MessagePort): void {
       case 'answer':
         if (checkpoints.acknowledge(message.id)) return sendToWorker(message);
         if (!pendingReads.delete(message.id)) return undefined;
-        if (awaited.delete(message.id) && awaited.size === 0)
-          sinceMs += itemClock.now() - Math.max(awaitedSince, sinceMs);
+        readTime.onAnswer(message.id);
         return sendToWorker(message);
       case 'layers':
         return sendToWorker(message);
@@ -306,7 +293,7 @@ function relay(host: MessagePort): void {
         return reviewSafepoints();
       case 'run': {
         running = { next: message.span.first, end: message.span.end };
-        sinceMs = itemClock.now();
+        sinceMs = chargedNow();
         const { inputs } = message.span;
         const buffers = inputs.kind === 'range' ? [] : [inputs.bytes.buffer as ArrayBuffer];
         return sendToWorker({ t: 'run', span: message.span }, buffers);
@@ -317,7 +304,7 @@ function relay(host: MessagePort): void {
       case 'taken':
         // A Worker without credits has to wait for the page, so that time does not count as its
         // own.
-        if (creditsOut >= sandboxCreditsMax) sinceMs = itemClock.now();
+        if (creditsOut >= sandboxCreditsMax) sinceMs = chargedNow();
         creditsOut -= message.messages;
         return sendToWorker({ t: 'credits', messages: message.messages });
       case 'ping': {
@@ -331,12 +318,11 @@ function relay(host: MessagePort): void {
           return runningClock.isPaused ? verifier.expect(pong) : verifier.challenge(false, pong);
         }
         const busy = loading || (running !== undefined && creditsOut < sandboxCreditsMax);
-        const now = itemClock.now();
-        const until = awaited.size > 0 ? awaitedSince : now;
+        const now = chargedNow();
         return sendToPage({
           t: 'pong',
           n: message.n,
-          stalledMs: busy ? Math.max(0, until - sinceMs) : 0,
+          stalledMs: busy ? Math.max(0, now - sinceMs) : 0,
         });
       }
     }

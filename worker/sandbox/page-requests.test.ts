@@ -14,10 +14,14 @@ test('reads a large file in chunks, within the limit of the relay, and joins the
   const size = chunks * readBytesMax - 5;
   const open: Extract<WorkerRequest, { t: 'ask' }>[] = [];
   let mostOpen = 0;
-  const questions = new PageRequests((question) => {
-    if (question.t === 'ask') open.push(question);
-    mostOpen = Math.max(mostOpen, open.length);
-  }, bytesOf);
+  const questions = new PageRequests(
+    (question) => {
+      if (question.t === 'ask') open.push(question);
+      mostOpen = Math.max(mostOpen, open.length);
+    },
+    bytesOf,
+    () => 0,
+  );
   const reading = questions.read(0, 0, size);
   let answered = 0;
   while (answered < chunks) {
@@ -43,6 +47,7 @@ test('a failed read throws the message from the page', async () => {
     ({ id }) =>
       queueMicrotask(() => questions.onResponse({ t: 'answer', id, message: 'Nobody has it.' })),
     bytesOf,
+    () => 0,
   );
   await expect(questions.read(0, 0, 10)).rejects.toThrow('Nobody has it.');
 });

@@ -9,10 +9,12 @@ import {
   type HostResponse,
   type WorkerRequest,
 } from '../../web/kernel/protocol/sandbox/frame-messages.ts';
+import { ReadTime } from './read-time.ts';
 
 export type PageRequest = WorkerRequest | typeof newerCodeRequest;
 
 export class PageRequests {
+  readTime: ReadTime;
   readonly #pending = new Map<number, (response: HostResponse) => void>();
   readonly #waiting: (() => void)[] = [];
   #nextId = newerCodeRequest.id + 1;
@@ -20,7 +22,10 @@ export class PageRequests {
   constructor(
     private readonly post: (question: PageRequest, transfer?: Transferable[]) => void,
     private readonly bytesOf: (file: FileLike) => Promise<ArrayBuffer>,
-  ) {}
+    private readonly now: () => number,
+  ) {
+    this.readTime = new ReadTime(now);
+  }
 
   /**
    * Bytes [from, end) of a shared file.
@@ -53,6 +58,7 @@ export class PageRequests {
   }
 
   onResponse(response: HostResponse): void {
+    this.readTime.onAnswer(response.id);
     this.#pending.get(response.id)?.(response);
     this.#pending.delete(response.id);
     this.#waiting.shift()?.();
@@ -60,6 +66,7 @@ export class PageRequests {
 
   /** The pending requests never settle. */
   abandon(): void {
+    this.readTime = new ReadTime(this.now);
     this.#pending.clear();
     this.#waiting.length = 0;
   }
@@ -69,7 +76,9 @@ export class PageRequests {
       await new Promise<void>((resolve) => this.#waiting.push(resolve));
     const id = this.#nextId++;
     const response = new Promise<HostResponse>((resolve) => this.#pending.set(id, resolve));
-    this.post({ t: 'ask', id, range: { file, from, end } });
+    const range = { file, from, end };
+    this.readTime.onRequest(id, range);
+    this.post({ t: 'ask', id, range });
     const { file: chunk, message } = await response;
     if (chunk === undefined) throw new Error(message);
     return new Uint8Array(await this.bytesOf(chunk));

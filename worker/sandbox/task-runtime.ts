@@ -209,7 +209,7 @@ const revokeObjectURL = URL.revokeObjectURL.bind(URL);
 const readBlob = Blob.prototype.arrayBuffer;
 /** The page sends native Blobs, which can be read without a copy in the page. */
 const bytesOf = (file: FileLike) => readBlob.call(file as Blob);
-const pageRequests = new PageRequests(post, (file) => gate.follow(bytesOf(file)));
+const pageRequests = new PageRequests(post, (file) => gate.follow(bytesOf(file)), clockNow);
 const decodeText = TextDecoder.prototype.decode.bind(new TextDecoder());
 
 const dataOf = Object.getOwnPropertyDescriptor(MessageEvent.prototype, 'data')!.get!;
@@ -592,6 +592,7 @@ async function runSpan(span: SentSpan): Promise<void> {
       startedAt,
       clockNow,
       timers.after,
+      pageRequests.readTime,
     ));
     try {
       exitOnUncaught?.beginItem();

@@ -1,4 +1,4 @@
-// How long a job's code may take to load. Time spent waiting for shared files does not count.
+// How long a job's code may take to load. Time spent reading shared files does not count.
 import { isSharedData } from '../../kernel/protocol/jobs/job-manifest.ts';
 import type { SandboxJob } from '../../kernel/protocol/sandbox/sandbox-types.ts';
 
