@@ -1,5 +1,6 @@
 // Runs a few items of a draft in this tab's sandbox. Hides the kernel from the components.
 import { hexOf } from '../../kernel/lib/bytes/bytes.ts';
+import type { Loading } from '../../kernel/lib/jobs/activity.ts';
 import { itemBytesMaxOf } from '../../kernel/lib/jobs/item-size.ts';
 import { pack } from '../../kernel/lib/bytes/packed-list.ts';
 import { cellsOf, encodeRow } from '../../data/values/table-row-codec.ts';
@@ -24,7 +25,7 @@ import type { JobSpec } from '../../client/api/types.ts';
 import { unwrap } from '../../kernel/lib/outcome.ts';
 import type { SharedFile } from '../../kernel/protocol/jobs/job-manifest.ts';
 import { compileGenerator } from './generator-code.ts';
-import { readFileBytes } from './read-file-bytes.ts';
+import { readFileInParts } from './read-file-bytes.ts';
 
 export interface TrialItemResult {
   readonly index: number;
@@ -52,11 +53,17 @@ export interface TrialFile extends Pick<SharedFile, 'role' | 'path' | 'bytes'> {
   readonly from: File | string | null;
 }
 
-export interface TrialProgram extends Pick<JobSpec, 'seed' | 'redundancy' | 'timeZone' | 'locale'> {
+export interface TrialProgram extends Pick<
+  JobSpec,
+  'seed' | 'redundancy' | 'timeZone' | 'locale' | 'limits'
+> {
   readonly runtime: Runtime;
   readonly code: string;
   readonly files: readonly TrialFile[];
 }
+
+/** Gets how much of the shared files has been read, and undefined while nothing is being read. */
+type OnProgress = (loading: Loading | undefined) => void;
 
 /** Aborting a `signal` stops the code, and the call rejects. */
 export interface TrialSource {
@@ -67,6 +74,7 @@ export interface TrialSource {
     indices: readonly number[],
     values: readonly unknown[],
     signal: AbortSignal,
+    onProgress?: OnProgress,
   ): Promise<TrialResult>;
   /** Runs the program's code as a reduce step. Rejects with a user-facing message if it fails. */
   reduce(
@@ -87,6 +95,7 @@ export interface TrialSource {
 export const trialItemMsMax = 20_000;
 /** The time limit of a generator, and of the reduce step of a trial. */
 const evaluationMsMax = 60_000;
+const progressEveryMs = 250;
 type LocalSharedFile = NonNullable<OwnProgram['shared']>[number];
 
 const randomId = () => hexOf(crypto.getRandomValues(new Uint8Array(32)));
@@ -145,12 +154,29 @@ async function ownProgramOf(
   { runtime, code, files }: TrialProgram,
   role: FunctionRole,
   buffers: Uint8Array[],
+  signal: AbortSignal,
+  onProgress?: OnProgress,
 ): Promise<OwnProgram> {
   const shared: LocalSharedFile[] = [];
-  for (const { from, role: use, path, bytes } of withPack(files)) {
+  const sent = withPack(files);
+  const totalBytes = sent.reduce(
+    (sum, { from }) => sum + (from instanceof File ? from.size : 0),
+    0,
+  );
+  let doneBytes = 0;
+  const onPart = (bytes: number) => {
+    signal.throwIfAborted();
+    doneBytes += bytes;
+    onProgress?.(
+      doneBytes < totalBytes
+        ? { what: 'files', doneBytes, totalBytes, bytesPerSecond: 0 }
+        : undefined,
+    );
+  };
+  for (const { from, role: use, path, bytes } of sent) {
     if (from === null) continue;
     const source =
-      from instanceof File ? buffers.push(await readFileBytes(from)) - 1 : objectId(from);
+      from instanceof File ? buffers.push(await readFileInParts(from, onPart)) - 1 : objectId(from);
     shared.push({ role: use, path, bytes, from: source });
   }
   return {
@@ -174,6 +200,20 @@ async function stoppable<T>(
   signal?.removeEventListener('abort', stop);
   signal?.throwIfAborted();
   return reply;
+}
+
+/** Returns a function after which nothing more is reported. */
+function watchProgress(bus: Bus, id: string, onProgress: OnProgress): () => void {
+  let isWatching = true;
+  const poll = async () => {
+    const reply = await executorClient.getTrialProgress(bus, { id });
+    if (isWatching && reply.ok) onProgress(reply.value.body.loading ?? undefined);
+  };
+  const timer = setInterval(() => void poll(), progressEveryMs);
+  return () => {
+    isWatching = false;
+    clearInterval(timer);
+  };
 }
 
 /** Calls the program once, with the values that are packed in the first buffer, if there is one. */
@@ -200,10 +240,12 @@ async function evaluate(
 }
 
 export const trialSource = (bus: () => Bus): TrialSource => ({
-  async run(program, args, indices, values, signal) {
+  async run(program, args, indices, values, signal, onProgress) {
+    const memoryMiB = program.limits?.memoryMiB;
     const buffers = [pack(await Promise.all(values.map(encodeItem)))];
     const request = {
-      ...(await ownProgramOf(program, 'item', buffers)),
+      ...(await ownProgramOf(program, 'item', buffers, signal, onProgress)),
+      ...(memoryMiB !== undefined && { memoryMiB }),
       semantics: trialSemantics(semanticsOf, program, indices),
       args: encodeValue(args),
       values: 0,
@@ -211,7 +253,9 @@ export const trialSource = (bus: () => Bus): TrialSource => ({
       itemMs: trialItemMsMax,
     };
     const reply = await stoppable(bus(), signal, (id) =>
-      executorClient.runTrial(bus(), { ...request, id }, { buffers, timeoutMs: runTimeoutMs }),
+      executorClient
+        .runTrial(bus(), { ...request, id }, { buffers, timeoutMs: runTimeoutMs })
+        .finally(onProgress && watchProgress(bus(), id, onProgress)),
     );
     const { body, buffers: results } = unwrap(reply);
     return {
@@ -226,7 +270,7 @@ export const trialSource = (bus: () => Bus): TrialSource => ({
     const buffers = [pack(items.flatMap(({ encoded }) => (encoded ? [encoded] : [])))];
     const indices = items.map(({ index }) => index);
     const own = {
-      ...(await ownProgramOf(program, 'reduce', buffers)),
+      ...(await ownProgramOf(program, 'reduce', buffers, signal)),
       semantics: trialSemantics(reduceSemanticsOf, program, indices),
     };
     return evaluate(bus(), 'The reduce step', own, { args, buffers, signal });

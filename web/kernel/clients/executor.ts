@@ -21,4 +21,5 @@ export const executorClient = createClient(executorContract, {
   evaluate: ['evaluations', 'submit'],
   stopLocalRun: ['evaluations', 'delete'],
   runTrial: ['trials', 'submit'],
+  getTrialProgress: ['trials', 'get'],
 });

@@ -1,7 +1,7 @@
 // Confirms a donor's report that an own job's code cannot be loaded, by loading it in this tab. One
 // donor's report does not fail a job, and a lone donor would never get a second. A page that cannot
 // run code accepts the report after `itemAttemptsMax` attempts.
-import { itemAttemptsMax } from '../../../kernel/limits.ts';
+import { itemAttemptsMax, runTimeoutMs } from '../../../kernel/limits.ts';
 import { executorClient } from '../../../kernel/clients/executor.ts';
 import { ledgerClient } from '../../../kernel/clients/ledger.ts';
 import type { JobSummary } from '../../../kernel/protocol/contracts/ledger.ts';
@@ -50,11 +50,12 @@ async function loadOrReport(bus: Bus, summary: JobSummary): Promise<boolean> {
   const code = await fetchObjectText(bus, manifest.code);
   const request = {
     ...ownProgram(manifest, code),
+    ...(manifest.memoryMiB !== undefined && { memoryMiB: manifest.memoryMiB }),
     semantics: semanticsOf(id, manifest),
     values: [],
     itemMs: confirmMs,
   };
-  const tried = await executorClient.evaluate(bus, request, { timeoutMs: 60_000 });
+  const tried = await executorClient.evaluate(bus, request, { timeoutMs: runTimeoutMs });
   if (!tried.ok) return false;
   const { loadError } = tried.value.body;
   return loadError === undefined || report(bus, summary, loadError);

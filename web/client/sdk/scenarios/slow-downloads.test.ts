@@ -1,5 +1,8 @@
 // Tests donors that need minutes for a job's runtime or files, on full kernels.
 import { expect, test } from 'vitest';
+import { executorClient } from '../../../kernel/clients/executor.ts';
+import { pack } from '../../../kernel/lib/bytes/packed-list.ts';
+import { unwrap } from '../../../kernel/lib/outcome.ts';
 import { encodeValue } from '../../../kernel/lib/encoding/value-codec.ts';
 import { scriptedSandbox } from '../../../kernel/testing/scripted-sandbox.ts';
 import { SharedUplink } from '../../../kernel/testing/shared-uplink.ts';
@@ -9,6 +12,7 @@ import '../runtimes/python-packages.ts';
 import { putSegments } from '../storage/put-get-objects.ts';
 import { lullOf } from '../testing/lull-of.ts';
 import { TestNetwork, tripled, tripleIn, type Tab } from '../testing/test-network.ts';
+import { withReadingLoad } from '../testing/with-reading-load.ts';
 import { withSlowEngine } from '../testing/with-slow-engine.ts';
 
 /** With these limits, parts and leases have deadlines of little more than a minute. */
@@ -58,6 +62,35 @@ test('a donor reports how much of the shared files it has', async () => {
   await net.eventually(() => loading()?.doneBytes === MiB);
   expect(loading()).toMatchObject({ what: 'files', totalBytes: 2 * MiB });
   expect(await net.settle(job.values())).toEqual(tripled(4));
+});
+
+test('the submitter and a trial see how much code has read of the files that it loads', async () => {
+  const net = await TestNetwork.open('slow model', { groups: 0, size: 3 });
+  const uplink = new SharedUplink(net.clock, 100);
+  const { kernel } = await net.join('submitter', false, { transport: (own) => uplink.wrap(own) });
+  const segments = [1, 2, 3, 4].map((byte) => new Uint8Array(MiB).fill(byte));
+  const settings = { name: 'model', type: '', expires: net.clock.wall() + 30 * 86_400_000 };
+  const model = await net.settle(putSegments(kernel.bus, segments, settings));
+  const sandbox = withReadingLoad(scriptedSandbox(net.clock, () => ({ ms: 100, value: 0 })));
+  await net.join('donor', true, { sandbox });
+  const job = await net.map(4, { shared: { model } });
+  await net.eventually(
+    () => /^A donor is loading files: [123] MB of 4 MB/.test(job.reason),
+    400_000,
+  );
+  await net.eventually(() => job.state === 'done', 400_000);
+
+  const { bus } = (await net.join('author', false, { sandbox })).kernel;
+  const shared = [{ role: 'data' as const, path: 'model', bytes: 4 * MiB, from: model.object }];
+  const request = { id: 'a', code: '', shared, args: encodeValue(0), values: 0, indices: [0] };
+  const options = { buffers: [pack([encodeValue(0)])] };
+  const trial = executorClient.runTrial(bus, { ...request, ...limits }, options);
+  await net.clock.advance(0);
+  const progress = async () =>
+    unwrap(await net.settle(executorClient.getTrialProgress(bus, { id: 'a' }))).body.loading;
+  expect(await progress()).toMatchObject({ doneBytes: 0, totalBytes: 4 * MiB });
+  expect(unwrap(await net.settle(trial, 400_000)).body.loaded).toBe(true);
+  expect(await progress()).toBeNull();
 });
 
 test('a reduce step waits for its runtime for longer than it may run', async () => {

@@ -1,7 +1,7 @@
 import type { ReactNode } from 'react';
 import { itemMsDefault } from '../../../kernel/limits.ts';
 import { Notice } from '../../shell/shell.tsx';
-import { formatEstimate, duration, plural } from '../../../data/text/format.ts';
+import { formatEstimate, formatTransfer, duration, plural } from '../../../data/text/format.ts';
 import type { CompiledDraft } from '../draft/compile-draft.ts';
 import type { Draft } from '../draft/draft.ts';
 import { useRoster } from '../../shell/use-roster.ts';
@@ -36,7 +36,11 @@ export function TrialBar({
       <section aria-label="Trial run">
         <div className="try-outcome" aria-live="polite" aria-busy={isRunning}>
           {state.kind === 'running' ? (
-            <p className="mute sm">Running three items in this tab …</p>
+            <p className="mute sm">
+              {state.loading
+                ? `Reading the shared files: ${formatTransfer(state.loading)} …`
+                : 'Running three items in this tab …'}
+            </p>
           ) : state.kind === 'failed' ? (
             <Notice tone="coral">{state.message}</Notice>
           ) : state.kind === 'tried' ? (

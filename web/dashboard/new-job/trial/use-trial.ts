@@ -4,6 +4,7 @@ import { defaultRedundancy } from '../../../client/api/job-spec.ts';
 import { descriptorOf } from '../../../client/api/runtimes.ts';
 import { withModulePlaces } from '../../../data/text/code/module-places.ts';
 import { shownValue } from '../../../data/text/json/python-json.ts';
+import type { Loading } from '../../../kernel/lib/jobs/activity.ts';
 import { useDeps, userMessageOf, type DashboardDeps } from '../../shell/deps.ts';
 import type { TrialResult } from '../../sources/trial-source.ts';
 import type { CompiledDraft } from '../draft/compile-draft.ts';
@@ -29,7 +30,8 @@ export interface Trial {
 }
 
 type TrialState =
-  | { readonly kind: 'none' | 'running' }
+  | { readonly kind: 'none' }
+  | { readonly kind: 'running'; readonly loading?: Loading | undefined }
   | { readonly kind: 'tried'; readonly trial: Trial }
   | { readonly kind: 'failed'; readonly message: string };
 
@@ -41,6 +43,7 @@ async function* runTrial(
   checked: ValidDraft,
   deps: DashboardDeps,
   signal: AbortSignal,
+  onProgress: (loading: Loading | undefined) => void,
 ): AsyncGenerator<Trial> {
   const { lull, trials, objects, snapshots } = deps;
   // After a reload, a draft can be back before the kernel is.
@@ -65,7 +68,7 @@ async function* runTrial(
     code: codeOf(checked.draft),
     files: await resolveDraftFiles(draft, deps),
   };
-  const tried = await trials.run(program, args, indices, values, signal);
+  const tried = await trials.run(program, args, indices, values, signal, onProgress);
   const items = tried.items.map(({ error, ...item }) => ({
     ...item,
     error: error && { ...error, stack: withModulePlaces(error.stack, program.code) },
@@ -98,8 +101,11 @@ export function useTrial(onTried: (trial: Trial) => void) {
     running.current?.abort();
     const { signal } = (running.current = new AbortController());
     setState({ kind: 'running' });
+    const onProgress = (loading: Loading | undefined) => {
+      if (!signal.aborted) setState({ kind: 'running', loading });
+    };
     try {
-      for await (const trial of runTrial(draft, checked, deps, signal)) {
+      for await (const trial of runTrial(draft, checked, deps, signal, onProgress)) {
         if (signal.aborted) return;
         setState({ kind: 'tried', trial });
         onTried(trial);

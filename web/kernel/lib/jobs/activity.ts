@@ -13,7 +13,7 @@ export interface Download extends Transfer {
   readonly what?: 'packages';
 }
 
-/** What a donor downloads before it can start a job's items. */
+/** What a donor downloads before it can compute a job's first item. */
 export interface Loading extends Transfer {
   readonly what: 'runtime' | 'packages' | 'files';
 }

@@ -1,6 +1,6 @@
 // Contract of the executor service, which runs claimed parts in sandboxes.
 import * as v from 'valibot';
-import { sharedObjectsMax, checkpointChainMax } from '../../limits.ts';
+import { sharedObjectsMax, checkpointChainMax, codeBytesMax } from '../../limits.ts';
 import { contract, operation } from '../contract.ts';
 import { runtimes } from '../../lib/jobs/runtimes.ts';
 import { abandonedRunSchema, phasesSchema } from '../jobs/phases.ts';
@@ -45,7 +45,7 @@ const runningSchema = v.strictObject({
   paused: v.optional(v.strictObject({ memoryMiB: amount, dropsInMs: amount })),
   /** Of a running run: it keeps its core, but stands still while other programs need that. */
   throttled: v.optional(v.literal(true)),
-  /** Of a fetching run: the download that it waits for. */
+  /** Of a run without results: the download that it waits for. */
   loading: v.optional(loadingSchema),
   startedAgoMs: amount,
   /** The progress of the item that reports one, 0 to 1; null if the code reports none. */
@@ -187,9 +187,11 @@ export type Check = v.InferOutput<typeof checkSchema>;
 
 /** Code that runs outside a job's queue: a trial run or a reduce step. */
 const ownProgram = {
-  code: text(4_000_000),
+  code: text(codeBytesMax),
   /** Default: 'js'. */
   runtime: v.optional(v.picklist(runtimes)),
+  /** As in a job's manifest. */
+  memoryMiB: v.optional(positive),
   /** Default: those of manifest versions 1 and 2, with a seed of zeros and the current time. */
   semantics: v.optional(
     v.strictObject({
@@ -387,6 +389,12 @@ export const executorContract = contract({
      * if the code could not be loaded, and `message` says why.
      */
     trials: {
+      /** The shared files that the trial with this id waits for. */
+      get: operation(
+        'local',
+        v.strictObject({ id: localRunId }),
+        v.strictObject({ loading: v.nullable(loadingSchema) }),
+      ),
       submit: operation(
         'local',
         v.strictObject({

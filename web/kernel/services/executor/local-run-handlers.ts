@@ -1,6 +1,7 @@
 // Handles requests to run the user's own code outside the queue: evaluations and trials. They need
 // no consent to donate, and no worker slot.
 import type { ObjectId } from '../../lib/ids.ts';
+import type { Loading } from '../../lib/jobs/activity.ts';
 import { FaultError } from '../../lib/outcome.ts';
 import { unpack } from '../../lib/bytes/packed-list.ts';
 import { encodeValue } from '../../lib/encoding/value-codec.ts';
@@ -25,6 +26,7 @@ export function createLocalRuns(
 ): LocalRuns {
   /** Each with the id that its caller gave it. */
   const sandboxes = new Map<SandboxHandle, string | undefined>();
+  const loads = new WeakMap<SandboxHandle, Loading | undefined>();
   const withSandbox = async <T>(
     id: string | undefined,
     run: (handle: SandboxHandle) => Promise<T>,
@@ -71,6 +73,10 @@ export function createLocalRuns(
         },
       },
       trials: {
+        get: ({ id }) => {
+          const [handle] = [...sandboxes].find(([, its]) => its === id) ?? [];
+          return { loading: (handle && loads.get(handle)) ?? null };
+        },
         submit: async ({ id, args, values, indices, itemMs, ...program }, call) => {
           const packed = unpack(call.buffers[values] ?? noBytes);
           if (packed === undefined || packed.ends.length !== indices.length)
@@ -78,10 +84,11 @@ export function createLocalRuns(
               'malformed',
               'The trial items must be one packed buffer with one value per index.',
             );
-          const own = { program, buffers: call.buffers, objectOf };
-          const { items, logs, ...rest } = await withSandbox(id, (handle) =>
-            runTrial(platform, { own, args, indices, packed, itemMs }, handle),
-          );
+          const { items, logs, ...rest } = await withSandbox(id, (handle) => {
+            const onProgress = (loading: Loading | undefined) => void loads.set(handle, loading);
+            const own = { program, buffers: call.buffers, objectOf, onProgress };
+            return runTrial(platform, { own, args, indices, packed, itemMs }, handle);
+          });
           const buffers = items.flatMap(({ data }) => (data === null ? [] : [data]));
           let next = 0;
           return new WithBuffers(

@@ -1,6 +1,7 @@
 // Opens a sandbox for the user's own code outside any job: a trial run or an evaluation.
 import { FaultError, type Outcome } from '../../lib/outcome.ts';
 import { defaultRuntime } from '../../lib/jobs/runtimes.ts';
+import type { Loading } from '../../lib/jobs/activity.ts';
 import type { Platform, SandboxInstance } from '../../platform.ts';
 import type { OwnProgram } from '../../protocol/contracts/executor.ts';
 import {
@@ -12,6 +13,7 @@ import {
   createSharedFileReader,
   type SharedObject,
   type SharedSource,
+  withProgress,
 } from './shared-file-reader.ts';
 import type { ObjectId } from '../../lib/ids.ts';
 
@@ -20,6 +22,7 @@ export interface LocalCode {
   /** The contents of shared files that are not stored as objects. */
   readonly buffers: readonly Uint8Array[];
   readonly objectOf: (object: ObjectId) => SharedObject;
+  readonly onProgress?: (loading: Loading | undefined) => void;
 }
 
 type Bounds = Pick<SandboxJob, 'args' | 'itemMs' | 'resultItemBytesMax'>;
@@ -27,11 +30,11 @@ type Bounds = Pick<SandboxJob, 'args' | 'itemMs' | 'resultItemBytesMax'>;
 /** @throws FaultError 'malformed' */
 export function openLocalSandbox(
   platform: Platform,
-  { program, buffers, objectOf }: LocalCode,
+  { program, buffers, objectOf, onProgress = () => undefined }: LocalCode,
   bounds: Bounds,
   event: (event: SandboxEvent) => void,
 ): Promise<Outcome<SandboxInstance>> {
-  const { code, runtime = defaultRuntime, shared = [] } = program;
+  const { code, runtime = defaultRuntime, shared = [], memoryMiB } = program;
   const sources = shared.map(({ from }): SharedSource => {
     const source = typeof from === 'number' ? buffers[from] : from;
     if (source === undefined)
@@ -43,6 +46,7 @@ export function openLocalSandbox(
     runtime,
     code,
     isOwn: true,
+    ...(memoryMiB !== undefined && { memoryMiB }),
     ...(shared.length > 0 && {
       shared: shared.map(listedFileOf),
     }),
@@ -50,5 +54,6 @@ export function openLocalSandbox(
     epochMs: platform.clock.wall(),
     ...program.semantics,
   };
-  return platform.sandbox.open(job, { event, read: createSharedFileReader(sources, objectOf) });
+  const read = withProgress(createSharedFileReader(sources, objectOf), shared, onProgress);
+  return platform.sandbox.open(job, { event, read });
 }

@@ -33,6 +33,7 @@ import type { RunDeps } from './run-deps.ts';
 import { RunningSpan } from './running-span.ts';
 import { loadableOf, spanOf } from './sandbox-input.ts';
 import type { LoadableJob, LoadedSandbox } from './sandbox-pool.ts';
+import { withProgress } from './shared-file-reader.ts';
 import { mayShareSandbox, reuseKeyOf } from './sharing-keys.ts';
 import { noSandboxError, RunEndError, WorkerSlot } from './worker-slot.ts';
 import { ItemStates, type RemoteItemState, type LocalItemState } from './item-resume-states.ts';
@@ -392,7 +393,9 @@ export class Run {
     // Fetched before taking a worker, so that no core waits for the network.
     await this.#slot.unlessStopped(Promise.all([spans.peek(), this.#states.load(this.#next)]));
     await this.#slot.enter();
-    const loadable = loadableOf(this.request.job, manifest, code, this.deps, reuseKey);
+    const loadable = this.#showingReads(
+      loadableOf(this.request.job, manifest, code, this.deps, reuseKey),
+    );
     while (this.#next < this.#end) {
       const askedAt = this.deps.clock.now();
       const span = await this.#slot.unlessStopped(spans.next());
@@ -406,12 +409,7 @@ export class Run {
 
   /** Shared files first, so that a job whose files are gone costs no engine. */
   async #download(manifest: JobManifest): Promise<void> {
-    const show = (loading: Loading) => {
-      // A download outlasts a stopped run.
-      if (this.#slot.stopped) return;
-      this.#loading = loading;
-      this.deps.changed(false);
-    };
+    const show = (loading: Loading) => this.#showLoading(loading);
     await this.#slot.unlessStopped(this.deps.fetchAhead(manifest, show));
     const fetching = this.deps.fetchEngine?.(manifest.runtime, (progress) =>
       show({ what: 'runtime', ...progress }),
@@ -419,6 +417,20 @@ export class Run {
     const engine = fetching && (await this.#slot.unlessStopped(fetching));
     this.#loading = undefined;
     if (engine?.ok === false) throw noSandboxError(engine.fault);
+  }
+
+  /** Code that reads on demand loads its files in the sandbox, before its first result. */
+  #showingReads(loadable: LoadableJob): LoadableJob {
+    const show = (loading: Loading | undefined) =>
+      this.#showLoading(this.#next === this.request.ranges[0]![0] ? loading : undefined);
+    return { ...loadable, read: withProgress(loadable.read, loadable.job.shared ?? [], show) };
+  }
+
+  #showLoading(loading: Loading | undefined): void {
+    // A download outlasts a stopped run.
+    if (this.#slot.stopped || loading === this.#loading) return;
+    this.#loading = loading;
+    this.deps.changed(false);
   }
 
   async *#spans(

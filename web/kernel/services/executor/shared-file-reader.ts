@@ -1,5 +1,7 @@
 // Serves a sandbox's reads of its job's shared files. A sandbox can read nothing else through it.
 import type { ObjectId } from '../../lib/ids.ts';
+import type { Loading } from '../../lib/jobs/activity.ts';
+import { FirstReads } from '../../lib/jobs/first-reads.ts';
 import { failure, FaultError, success, type Outcome } from '../../lib/outcome.ts';
 import type { SandboxHost } from '../../platform.ts';
 
@@ -35,6 +37,41 @@ export const createSharedFileReader =
       throw error;
     }
   };
+
+/**
+ * Reports how much has arrived of the files that the code has begun to read, and undefined whenever
+ * it waits for no new bytes.
+ */
+export function withProgress(
+  read: NonNullable<SandboxHost['read']>,
+  files: readonly { readonly bytes: number }[],
+  onProgress: (loading: Loading | undefined) => void,
+): NonNullable<SandboxHost['read']> {
+  const firstReads = new FirstReads();
+  const begun = new Set<number>();
+  let [pending, readBytes, totalBytes] = [0, 0, 0];
+  const report = () => {
+    const doneBytes = Math.min(readBytes, totalBytes);
+    onProgress(
+      pending > 0 ? { what: 'files', doneBytes, totalBytes, bytesPerSecond: 0 } : undefined,
+    );
+  };
+  return async (range) => {
+    const newBytes = Math.min(firstReads.add(range), range.end - range.from);
+    if (newBytes === 0) return read(range);
+    if (!begun.has(range.file)) totalBytes += files[range.file]?.bytes ?? 0;
+    begun.add(range.file);
+    pending++;
+    report();
+    try {
+      return await read(range);
+    } finally {
+      pending--;
+      readBytes += newBytes;
+      report();
+    }
+  };
+}
 
 /** @throws FaultError */
 async function partsOf(

@@ -48,8 +48,10 @@ export async function localJobStatus(
     code === 'unloadable' ||
     isPaused ||
     (runs.length === 0 && (claimed === 0 || code === 'no-storage'));
-  const isFetching = runs.every(({ phase }) => phase === 'fetching');
-  const loading = isFetching && jobRuns.find((run) => run.loading)?.loading;
+  const isStarting = jobRuns.every(
+    (run) => run.loading || ['fetching', 'waiting'].includes(run.phase),
+  );
+  const loading = isStarting && jobRuns.find((run) => run.loading)?.loading;
   return {
     known,
     allocated,

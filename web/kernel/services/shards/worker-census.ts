@@ -67,7 +67,9 @@ export async function takeCensus(
   // A donor that is still loading has no work to lose, and is not to blame for the lack of results.
   const runs = willing
     .flatMap((status) =>
-      status.runs.map((run) => (status.loading ? { ...run, phase: 'waiting' } : run)),
+      status.runs.map((run) =>
+        status.loading && run.phase === 'fetching' ? { ...run, phase: 'waiting' } : run,
+      ),
     )
     .filter(({ phase }) => phase !== 'paused');
   const waiting = new Set(
