@@ -361,6 +361,9 @@ test('a saved job that is dropped on the code is opened, and other JSON is share
   const saved = await page.download('Save as file');
   await drop(new File(['[1]'], 'rates.json'));
   await page.shows('Every item can read rates.json');
+  const dataTransfer = { types: ['Files'], items: [], files: [new File(['1'], 'train.py')] };
+  fireEvent.drop(await page.field('Object link or id'), { dataTransfer });
+  await page.shows(/task\.\w+\(.train\.py/);
   await drop(new File([saved], 'renamed.json'));
   await page.shows('Opened from renamed.json');
 });
@@ -555,6 +558,20 @@ test.each(folderCases)('as in every client, $name', async ({ paths, sent }) => {
   await page.chooseFiles('Shared folder', ...paths.toReversed().map(fileAt));
   await page.shows(sent![0]!);
   expect((await submit(page)).manifest).toMatchObject({ shared: sent!.map((path) => ({ path })) });
+});
+
+test('the sample with a model names the files that it lacks, until their folder is shared', async () => {
+  const { page } = await openForm('Model');
+  const share = (...paths: string[]) =>
+    page.chooseFiles('Shared folder', ...paths.map((path) => fileAt(`all-MiniLM-L6-v2/${path}`)));
+  await page.click('Similar sentences');
+  await page.shows('not chosen yet');
+  await share('config.json', 'tokenizer.json', 'tokenizer_config.json');
+  await page.shows(/tokenizer_config.json \d+/);
+  await page.click('Try on three items here');
+  await page.shows('The job still needs all-MiniLM-L6-v2/onnx/model.onnx.');
+  await share('onnx/model.onnx');
+  await page.stopsShowing('not chosen yet');
 });
 
 test('a large folder is summarised, tried and packed', async () => {

@@ -8,6 +8,7 @@ import { appTemplates } from '../apps/templates.ts';
 import { defaultChecking } from '../new-job/draft/checking-draft.ts';
 import { emptyDraft } from '../new-job/draft/draft.ts';
 import { gallery } from './gallery.ts';
+import { similarSentences } from './similar-sentences.ts';
 import { templates } from './templates.ts';
 
 test('every module that a form offers passes strict tsc, with the published types', async () => {
@@ -15,7 +16,7 @@ test('every module that a form offers passes strict tsc, with the published type
     ['empty', emptyDraft.code.js],
     ['comparison', defaultChecking.module],
     ...appTemplates.map(({ id, code }) => [`app-${id}`, code]),
-    ...[...gallery, ...templates].flatMap(({ id, runtime, code, reduce }) => [
+    ...[...gallery, similarSentences, ...templates].flatMap(({ id, runtime, code, reduce }) => [
       [id, runtime === undefined ? code : ''],
       [`${id}-reduce`, runtime === 'python' ? '' : (reduce ?? '')],
     ]),
@@ -24,6 +25,7 @@ test('every module that a form offers passes strict tsc, with the published type
   onTestFinished(() => rmSync(folder, { recursive: true }));
   for (const [name, code] of modules) writeFileSync(join(folder, `${name}.ts`), code!);
   writeFileSync(join(folder, 'sdk.d.ts'), await sdkTypes());
+  writeFileSync(join(folder, 'packages.d.ts'), "declare module '@huggingface/*';");
   const compilerOptions = {
     strict: true,
     noEmit: true,

@@ -21,6 +21,8 @@ export interface Sample {
   readonly argsFile?: { readonly path: string; readonly key: string };
   /** Shared files: maps the path that the code reads to its URL on the site. */
   readonly shared?: Readonly<Record<string, string>>;
+  /** The paths of shared files that the user must supply. The code says where to get them. */
+  readonly wanted?: readonly string[];
   /** Maps each program name in the command line to the URL of its .wasm. */
   readonly programs?: Readonly<Record<string, string>>;
   readonly input:

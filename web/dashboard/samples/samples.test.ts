@@ -5,6 +5,7 @@ import { gallery } from './gallery.ts';
 import { monteCarlo } from './monte-carlo.ts';
 import { penguins } from './penguins.ts';
 import type { Sample } from './sample.ts';
+import { similarSentences } from './similar-sentences.ts';
 import { load } from './testing/load.ts';
 import { readText } from '../../data/text/testing/read-text.ts';
 import { weatherTable } from './weather-table.ts';
@@ -207,6 +208,30 @@ describe('the table', () => {
       );
     },
   );
+});
+
+describe('the similar sentences', () => {
+  it('lists the pairs whose vectors are closest, the closest first', async () => {
+    const reduce = await load<(all: unknown[]) => { pairs: { first: string; second: string }[] }>(
+      similarSentences.reduce!,
+    );
+    const angles = [0, 1, 2, 3, 2.1, 0.2];
+    const { pairs } = reduce(
+      angles.map((angle) => ({
+        sentence: String(angle),
+        vector: Float32Array.of(Math.cos(angle), Math.sin(angle)),
+      })),
+    );
+    expect(pairs.map(({ first, second }) => `${first} ${second}`).join()).toBe(
+      '2 2.1,0 0.2,1 0.2,3 2.1,0 1,1 2,2 3,1 2.1',
+    );
+    expect(pairs[0]).toMatchObject({ similarity: 0.995 });
+  });
+
+  it('says where to get each file that it wants', () => {
+    for (const part of similarSentences.wanted!.flatMap((path) => path.split('/')))
+      expect(similarSentences.code.split('import')[0]).toContain(part);
+  });
 });
 
 describe('the learning task', () => {

@@ -58,12 +58,18 @@ test('fs and fetch read shared files, also while the module loads, and nothing e
       names, first, part.status, await part.text(), String(await readFile('data/deep/b.txt')), fs.statSync('data/a.txt').size,
       (await fs.createReadStream('data/a.txt', 'utf8').toArray()).join(),
       await (await fetch('https://huggingface.co/owner/model/resolve/main/config.json')).json(),
+      await (await fetch('https://huggingface.co/owner/cloned/resolve/main/config.json')).json(),
       await readFile(new URL('./secret.txt', import.meta.url)).catch(({ code }) => code),
       await attempt(() => fs.writeFileSync('out', '')).catch(String),
       await attempt(() => fs.statSync('data').mtimeMs > 0).catch(String),
       ...(await Promise.all([readFile('data'), fs.promises.readdir('data/a.txt')].map((one) => one.catch(({ code }) => code)))),
     ];`;
-  const shared = { 'data/a.txt': 'abc', 'data/deep/b.txt': 'd', 'm/owner/model/config.json': '5' };
+  const shared = {
+    'data/a.txt': 'abc',
+    'data/deep/b.txt': 'd',
+    'm/owner/model/config.json': '5',
+    'cloned/config.json': '6',
+  };
   const { paths, run } = await bundle(job, { 'src/secret.txt': 'private' }, shared);
   const refused = expect.stringContaining('Jobs cannot use fs.writeFileSync()');
   expect(await run()).toEqual([
@@ -75,6 +81,7 @@ test('fs and fetch read shared files, also while the module loads, and nothing e
     3,
     'abc',
     5,
+    6,
     'ENOENT',
     refused,
     expect.stringContaining('Jobs cannot use fs.Stats.mtimeMs.'),

@@ -51,6 +51,16 @@ export async function draftFileOf(
   return { ...chosen, path: programName(name), ...(error !== undefined && { problem: error }) };
 }
 
+/** Stands for a file that a sample needs, until the user chooses one with this path. */
+export const wantedFile = (path: string): DraftFile => ({
+  role: 'data',
+  path,
+  bytes: 0,
+  from: null,
+});
+
+export const isWanted = ({ from, bytes }: DraftFile): boolean => from === null && bytes === 0;
+
 /** An added file replaces one with the same role and path. */
 export const withFiles = (
   files: readonly DraftFile[],
@@ -62,6 +72,9 @@ export const withFiles = (
 
 /** null if all files can be uploaded. */
 export function filesError(files: readonly DraftFile[]): string | null {
+  const wanted = files.filter(isWanted).map(({ path }) => path);
+  if (wanted.length > 0)
+    return `The job still needs ${wanted.join(', ')}. Choose the files, or share the folder that these paths begin with.`;
   const missing = files.filter(({ from }) => from === null).map(({ path }) => path);
   if (missing.length > 0)
     return `Choose ${missing.length > 5 ? `the ${missing.length} files` : missing.join(', ')} again: the draft has the names of its files, but not their contents.`;

@@ -14,7 +14,7 @@ import type { JobInput } from '../../../kernel/protocol/jobs/job-manifest.ts';
 import type { Sample } from '../../samples/sample.ts';
 import { checkingOf } from './checking-draft.ts';
 import { emptyDraft, type Draft } from './draft.ts';
-import type { DraftFile } from './draft-files.ts';
+import { wantedFile, type DraftFile } from './draft-files.ts';
 import { emptyInput, textInput, validateInput, type InputDraft } from './input-draft.ts';
 import { splitOptions } from './option-draft.ts';
 import { tableDraft } from './table-from-rows.ts';
@@ -54,7 +54,7 @@ export async function draftOfSample(sample: Sample): Promise<Draft> {
     name,
     runtime,
     code: { ...emptyDraft.code, [runtime]: code },
-    files,
+    files: [...files, ...(sample.wanted ?? []).map(wantedFile)],
     reduce: reduce ?? '',
     args: fullArgs === null ? '' : JSON.stringify(fullArgs),
   };

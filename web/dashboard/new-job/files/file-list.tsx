@@ -1,6 +1,6 @@
 import { useState, type ReactNode } from 'react';
 import { bytes, plural } from '../../../data/text/format.ts';
-import type { DraftFile } from '../draft/draft-files.ts';
+import { isWanted, type DraftFile } from '../draft/draft-files.ts';
 
 const rowsAtFirst = 10;
 
@@ -23,7 +23,11 @@ export function FileList({
             <span className="file-name" title={file.path}>
               <b>{name}</b>{' '}
               <span className={file.from === null ? 'wrong sm' : 'mute sm'}>
-                {file.from === null ? 'choose it again' : bytes(file.bytes)}
+                {isWanted(file)
+                  ? 'not chosen yet'
+                  : file.from === null
+                    ? 'choose it again'
+                    : bytes(file.bytes)}
               </span>
             </span>
             <button

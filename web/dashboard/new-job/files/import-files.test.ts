@@ -63,6 +63,14 @@ describe('importing files', () => {
     );
   });
 
+  it('keeps the name of a folder without code, and leaves out its hidden files', async () => {
+    const folder = { 'mini/config.json': '{}', 'mini/onnx/model.onnx': 'x', 'mini/.cache/a': 'x' };
+    expect((await take(folder)).paths).toEqual([
+      'data mini/config.json',
+      'data mini/onnx/model.onnx',
+    ]);
+  });
+
   it('uses a table, or many files of one type, as input unless the code mentions them', async () => {
     const table = await take({
       'beta.py': "def run(row, task): return open('names.txt')",

@@ -30,7 +30,7 @@ export async function importFiles(
   draft: Draft,
   chosen: readonly PickedFile[],
 ): Promise<ImportedFiles> {
-  const picked = withoutRoot(chosen.filter(({ path }) => !isSystemPath(path)));
+  const { root, picked } = splitRoot(chosen.filter(({ path }) => !isSystemPath(path)));
   if (picked.length === 0) throw new Error('The selection contains no usable files.');
   const code = await codeIn(draft, picked);
   // A program may be an interpreter, which reads its scripts as shared files.
@@ -39,18 +39,20 @@ export async function importFiles(
   const rest = without(picked, code.used);
   const roleOf = (each: PickedFile) =>
     isProgram(each) && code.runtime === null ? 'program' : isWheel(each) ? 'package' : 'data';
-  const input =
-    code.runtime !== null || rest.some((each) => roleOf(each) === 'program')
-      ? await inputIn(
-          draft,
-          rest,
-          roleOf,
-          [code.text, ...(code.linked?.modules ?? []).map(({ text }) => text)].join('\n'),
-        )
-      : null;
+  const hasCode = code.runtime !== null || rest.some((each) => roleOf(each) === 'program');
+  const input = hasCode
+    ? await inputIn(
+        draft,
+        rest,
+        roleOf,
+        [code.text, ...(code.linked?.modules ?? []).map(({ text }) => text)].join('\n'),
+      )
+    : null;
   const shared = without(rest, input?.used);
+  // A folder without code, such as a model, keeps its name, by which the code finds it.
+  const folder = hasCode ? '' : root;
   const added = await Promise.all(
-    shared.map((each) => draftFileOf(roleOf(each), each.path, each.file)),
+    shared.map((each) => draftFileOf(roleOf(each), folder + each.path, each.file)),
   );
   const programs = added.filter(({ role }) => role === 'program');
   const runtime: Runtime =
@@ -203,12 +205,12 @@ async function textOf({ path, file }: PickedFile): Promise<string> {
 }
 
 /**
- * The chosen folder becomes the working directory: `sim/data/a.csv` in the folder `sim` is
+ * A folder with code becomes the working directory: `sim/data/a.csv` in the folder `sim` is
  * `data/a.csv`.
  */
-function withoutRoot(picked: readonly PickedFile[]): PickedFile[] {
+function splitRoot(picked: readonly PickedFile[]): { root: string; picked: readonly PickedFile[] } {
   const root = /^[^/]+\//.exec(picked[0]?.path ?? '')?.[0];
   return root !== undefined && picked.every(({ path }) => path.startsWith(root))
-    ? picked.map((each) => ({ ...each, path: each.path.slice(root.length) }))
-    : [...picked];
+    ? { root, picked: picked.map((each) => ({ ...each, path: each.path.slice(root.length) })) }
+    : { root: '', picked };
 }

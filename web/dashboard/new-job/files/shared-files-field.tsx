@@ -1,4 +1,4 @@
-import { useId, useState } from 'react';
+import { useId, useState, type DragEvent } from 'react';
 import { takesOption, type Runtime } from '../../../client/api/runtimes.ts';
 import { ChooseFiles, type PickedFile } from '../../components/choose-files.tsx';
 import { CopyButton } from '../../components/copy-button.tsx';
@@ -6,6 +6,7 @@ import { Section } from '../../components/section.tsx';
 import { findObjectId } from '../../formatting/object-names.ts';
 import { userMessageOf, useDeps } from '../../shell/deps.ts';
 import { draftFileOf, sharedPathOf, type DraftFile } from '../draft/draft-files.ts';
+import { droppedFiles } from './dropped-files.ts';
 import { FileList } from './file-list.tsx';
 import { runtimeForms } from '../draft/runtime-forms.ts';
 
@@ -37,12 +38,19 @@ export function SharedFilesField({
     setRefused('');
     await load().then(onAdd, (error: unknown) => setRefused(userMessageOf(error)));
   };
-  const addChosen = (chosen: readonly PickedFile[]) =>
-    void add(() =>
+  const addChosen = (chosen: readonly PickedFile[] | Promise<readonly PickedFile[]>) =>
+    void add(async () =>
       Promise.all(
-        chosen.toSorted(byPath).map(({ path, file }) => draftFileOf(roleOf(path), path, file)),
+        (await chosen)
+          .toSorted(byPath)
+          .map(({ path, file }) => draftFileOf(roleOf(path), path, file)),
       ),
     );
+  const addDropped = (event: DragEvent) => {
+    if (!event.dataTransfer.types.includes('Files')) return;
+    event.preventDefault();
+    addChosen(droppedFiles(event.dataTransfer));
+  };
   const addObject = () =>
     add(async () => {
       const object = findObjectId(reference);
@@ -64,7 +72,8 @@ export function SharedFilesField({
     <Section
       className="field shared-files"
       title={hasPackages ? 'Shared files and packages (optional)' : 'Shared files (optional)'}
-      hasContent={files.length > 0 || error !== undefined}
+      hasContent={files.length > 0 || shownError !== undefined}
+      onDrop={addDropped}
     >
       {files.length === 0 ? null : (
         <FileList

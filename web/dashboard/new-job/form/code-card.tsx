@@ -50,6 +50,8 @@ export function CodeCard({
       onDropCapture={(event) => {
         setOver(false);
         if (!event.dataTransfer.types.includes('Files')) return;
+        // What is dropped on the shared files is shared as it is, even if it looks like code.
+        if ((event.target as Element).closest('.shared-files') !== null) return;
         event.preventDefault();
         event.stopPropagation();
         onFiles(droppedFiles(event.dataTransfer));

@@ -2,7 +2,10 @@ import { useState } from 'react';
 import { descriptorOf } from '../../../client/api/runtimes.ts';
 import { gallery } from '../../samples/gallery.ts';
 import type { Sample } from '../../samples/sample.ts';
+import { similarSentences } from '../../samples/similar-sentences.ts';
 import { templates } from '../../samples/templates.ts';
+
+const complete = [...gallery, similarSentences];
 
 /** Offers minimal templates, and complete samples on real data. */
 export function SamplePicker({
@@ -46,10 +49,10 @@ export function SamplePicker({
     >
       <summary>Start from a template or a sample</summary>
       {list(templates, 'Templates')}
-      {list(gallery, 'Samples')}
+      {list(complete, 'Samples')}
     </details>
   );
 }
 
 export const sampleById = (id: string | null): Sample | undefined =>
-  [...gallery, ...templates].find((sample) => sample.id === id);
+  [...complete, ...templates].find((sample) => sample.id === id);

@@ -19,7 +19,10 @@ async function contentAt(url: URL): Promise<Blob> {
   const path = pathOf(url);
   const [, model, inModel] =
     (url.host === 'huggingface.co' && /^(.+?)\/resolve\/main\/(.+)/.exec(path)) || [];
-  const folder = modelFolders.find((one) => `/${one}`.endsWith(`/${model}`));
+  // `git clone` names a model's folder without its owner.
+  const folder =
+    modelFolders.find((one) => `/${one}`.endsWith(`/${model}`)) ??
+    modelFolders.find((one) => one === model?.split('/').at(-1));
   const name = path.split('/').at(-1)!;
   const isLocal = url.origin === base.origin || url.protocol === 'file:';
   const sharedPath = isLocal ? path : folder && `${folder}/${inModel}`;
