@@ -108,6 +108,9 @@ export class MemoryMeter {
       this.#burst = { bytes: 0, sawCollection: false, cancel: undefined };
       // Reveals a collection that frees nothing else.
       this.#deps.register({}, { bytes: 0 });
+      // Only a collection confirms the sum, and a browser puts one off while everything survives.
+      if (this.#totalBytes > max(collectionBytes, stepAbove(this.#peak.bytes)))
+        this.#provokeCollection();
     }
     this.#burst.bytes += bytes;
     // Queued behind the finalizers that are due so far, and ahead of later ones.

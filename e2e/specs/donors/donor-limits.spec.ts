@@ -171,4 +171,15 @@ test('code is held at an allocation that exceeds the memory limit, and runs once
     .toContain('not enough memory');
   await limit(page, { memoryMiB: 512 });
   expect(await job.evaluate((one) => one.values())).toEqual([300]);
+
+  // The browser itself would not collect garbage, and so reveal the sum, until far beyond the limit.
+  await limit(page, { memoryMiB: 256 });
+  const hoarding = `export default async () => {
+    for (const kept = []; ; await new Promise((resolve) => setTimeout(resolve, 50)))
+      kept.push(new Uint8Array(16 << 20));
+  }`;
+  const hoarder = await submit(page, hoarding, 1);
+  await expect
+    .poll(() => page.evaluate((one) => globalThis.lull.job(one)!.reason, hoarder))
+    .toMatch(/needs at least [234]\d\d MiB/);
 });

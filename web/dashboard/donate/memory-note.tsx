@@ -11,7 +11,7 @@ export function MemoryNote() {
     <p className="mute sm">
       Jobs and apps hold about {bytes(usedMiB * 2 ** 20)} of the {bytes(limitMiB * 2 ** 20)} of
       memory that you allow. JavaScript’s objects, strings and small arrays cannot be measured, and
-      come on top.
+      come on top. Code that never pauses may exceed the limit until its item ends.
       {hasPaused
         ? ' Paused parts do not compute, and continue when this machine is free. “Stop donating” frees their memory.'
         : null}
