@@ -98,7 +98,7 @@ export type JobActivity =
 
 /** A donor's page shows this too. */
 export const noStorageMessage =
-  'Waiting for storage: donors have no room for the results. Delete jobs or files on the Jobs and Data pages or with "lull delete", add a donor, or raise a storage limit or quota.';
+  'Waiting for storage: no donor has taken the results yet. If this lasts, their stores are full. Delete jobs or files on the Jobs and Data pages or with "lull delete", add a donor, or raise a storage limit or quota.';
 
 interface HasActivity {
   readonly activity: JobActivity;
