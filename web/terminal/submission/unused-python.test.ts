@@ -29,6 +29,7 @@ test.each([
   'from lib import vault\ndef run(x): return getattr(vault, x)',
   'from lib import vault\ndef run(x): return vault.__dict__[x]',
   'import lib.vault, sys\ndef run(x): return getattr(sys.modules[x], x)',
+  'from lib.vault import KEY\ndef run(x): return eval(x)',
   'from lib.vault import *\nfrom ply import lex\nlex.lex()',
   inClass('class C(TransformerMixin)', 'get_feature_names_out'),
 ])('a constant that the code may read stays: %j', (job) => {
@@ -40,6 +41,7 @@ test.each([
   inClass('class C(BaseEstimator)', 'upload'),
   inClass('@dataclass\nclass C', 'upload'),
   inClass('class Unused', '__init__'),
+  'from lib import vault\ndef run(x): return globals()[x](), eval(x), vault.SIZE',
   'from lib import vault\ndef run(x): return getattr(x.model, x.name), vars(x), vault.SIZE',
   'from lib import vault\nclass C:\n  def visit(self, x): getattr(self, "visit_" + x)()\nC().visit',
 ])('a constant that no running code names goes: %j', (job) => {

@@ -19,12 +19,14 @@ export interface PythonFile {
 /** Donors, Python itself or a library may use these without any code of the job naming them. */
 const implicitName =
   /^(?:run|reduce|_\w+_|_lull_\w+|keys|items|read(?:line|into)?|write|flush|close|seek|tell|shape|dtype|r?mat(?:vec|mat)|rvs|\w*(?:fit|predict|transform|score|split)\w*|decision_function|[gs]et_params|get_feature_names_out|classes_|filter|conjugate|sqrt)$/;
-/** PLY is here because it finds a grammar by going through the variables of its caller. */
-const computedLookup =
-  /(?<![\w.])(?:globals|locals|vars|dir|eval|exec)\(|\b(?:get|has|set)attr\((?![\w.]+,["']\w+["'][,)])|\b(?:__dict__|__getattribute__|__import__|import_module|getmembers|attrgetter|methodcaller|sys\.modules|(?:from|import) ply)\b/;
 /** These reach the members of any class, but a module's variables only if it is passed around. */
 const lookupInObject =
-  /\b(?:(?:get|has|set)attr|vars|dir|getmembers)\((?!\))|\b(?:self\.__dict__|attrgetter|methodcaller)\b/g;
+  /(?<![\w.])(?:vars|dir)\((?!\))|\b(?:get|has|set)attr\((?![\w.]+,["']\w+["'][,)])|\b(?:self\.__dict__|getmembers|attrgetter|methodcaller)\b/;
+/** These reach the variables of their own file. PLY finds a grammar among those of its caller. */
+const lookupInFile =
+  /(?<![\w.])(?:(?:globals|locals|eval|exec)\(|(?:vars|dir)\(\))|\b(?:from|import) ply\b/;
+const lookupInAnyModule =
+  /\b(?:(?<!\bself\.)__dict__|__getattribute__|__import__|import_module|sys\.modules)\b/;
 /** The body of a `try` is missing, because it may be there to raise an error. */
 const branch = /^(?:if|elif|else|except)$/;
 const plainDecorator =
@@ -33,8 +35,8 @@ const plainDecorator =
 const plainBase = /^(?:object|abc|ABC|Exception|BaseEstimator|\w+Mixin)$/;
 
 /**
- * Returns the text of each file without what no code can reach. No line moves. Code that goes
- * through its own variables may reach anything, so then only the main blocks are removed.
+ * Returns the text of each file without what no code can reach. No line moves. Code that finds
+ * modules by computed names may reach anything, so then only the main blocks are removed.
  */
 export function withoutUnused(files: readonly PythonFile[]): string[] {
   const parsed = files.map(({ text }) => parsePython(text));
@@ -44,19 +46,25 @@ export function withoutUnused(files: readonly PythonFile[]): string[] {
   const isUnused = (one: Statement) =>
     isMainBlock(one) || (optional.has(one) && !used.has(optional.get(one)!));
   const isLive = (one: Statement) => ![one, ...one.parents].some(isUnused);
-  const lookingUp = statements.filter((one) => computedLookup.test(spaced(one)));
+  const matching = (lookup: RegExp) => (file: readonly Statement[]) =>
+    file.filter((one) => lookup.test(spaced(one)));
+  const inObjects = matching(lookupInObject)(statements);
+  const inAnyModule = matching(lookupInAnyModule)(statements);
+  const inFiles = parsed.map(matching(lookupInFile));
   for (let size = -1; size < used.size;) {
     size = used.size;
     const live = statements.filter(isLive);
     const passed = namesPassedAround(live);
-    const whole = parsed.filter((_, at) => passed.has(moduleNameOf(files[at]!.path))).flat();
-    for (const name of [...live.flatMap(namesIn), ...whole.flatMap(namesBoundBy)]) used.add(name);
-    const lookups = lookingUp.filter(isLive).map(spaced);
-    const reachesAll = lookups.some((text) =>
-      computedLookup.test(text.replace(lookupInObject, ' ')),
+    const whole = parsed.filter(
+      (_, at) => passed.has(moduleNameOf(files[at]!.path)) || inFiles[at]!.some(isLive),
     );
+    for (const name of [...live.flatMap(namesIn), ...whole.flat().flatMap(namesBoundBy)])
+      used.add(name);
+    // A file that is reachable as a whole passes on all that its wildcard imports bind.
+    const reachesAll = inAnyModule.some(isLive) || whole.flat().flatMap(namesBoundBy).includes('*');
+    const reachesMembers = [...inObjects, ...inFiles.flat()].some(isLive);
     for (const [one, name] of optional)
-      if (reachesAll || (lookups.length > 0 && isMember(one))) used.add(name);
+      if (reachesAll || (reachesMembers && isMember(one))) used.add(name);
   }
 
   const unusedNames = new Set([...optional.values()].filter((name) => !used.has(name)));
