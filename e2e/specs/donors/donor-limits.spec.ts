@@ -176,7 +176,7 @@ test('code is held at an allocation that exceeds the memory limit, and runs once
   await limit(page, { memoryMiB: 256 });
   const hoarding = `export default async () => {
     for (const kept = []; ; await new Promise((resolve) => setTimeout(resolve, 50)))
-      kept.push(new Uint8Array(16 << 20));
+      kept.push(new Uint8Array(16 << 20).fill(1));
   }`;
   const hoarder = await submit(page, hoarding, 1);
   await expect
