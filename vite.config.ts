@@ -3,7 +3,7 @@ import { BaseSequencer, type TestSpecification } from 'vitest/node';
 import { defineConfig } from 'vitest/config';
 import { fileURLToPath } from 'node:url';
 import { recordPackages } from './web/dev/build/bundled-packages.ts';
-import { chunkGroups } from './web/dev/build/chunk-groups.ts';
+import { chunkGroups, workerChunkName } from './web/dev/build/chunk-groups.ts';
 import { siteNotices, thirdPartyNotices } from './web/dev/build/third-party-notices.ts';
 import { pythonClient, pythonTerminal } from './web/dev/build/python-client-plugin.ts';
 import { samplePrograms } from './web/dev/build/sample-programs-plugin.ts';
@@ -12,6 +12,7 @@ import { engineFilesOfSite } from './web/dev/build/engines-plugin.ts';
 import { precompress } from './web/dev/build/precompress-plugin.ts';
 import { preload } from './web/dev/build/preload-plugin.ts';
 import { sandboxPage } from './web/dev/build/sandbox-page-plugin.ts';
+import { shimPackages } from './web/dev/build/shim-packages-plugin.ts';
 import { serviceWorker } from './web/dev/build/service-worker-plugin.ts';
 
 const page = (name: string) => fileURLToPath(new URL(`web/${name}`, import.meta.url));
@@ -79,6 +80,7 @@ export default defineConfig({
     pythonClient(),
     pythonTerminal(),
     samplePrograms(),
+    shimPackages(),
     serviceWorker(),
     preload(['peerjs']),
     precompress(),
@@ -88,7 +90,11 @@ export default defineConfig({
   server: {
     proxy: devServer === undefined ? {} : { [serverRoutes]: { target: devServer, ws: true } },
   },
-  worker: { format: 'es', plugins: () => [recordPackages()] },
+  worker: {
+    format: 'es',
+    plugins: () => [recordPackages(), shimPackages()],
+    rollupOptions: { output: { chunkFileNames: workerChunkName } },
+  },
   build: {
     outDir: '../dist/site',
     emptyOutDir: true,

@@ -4,7 +4,7 @@ import { createHash } from 'node:crypto';
 import { readdirSync, readFileSync, statSync } from 'node:fs';
 import path from 'node:path';
 import { expect, test } from 'vitest';
-import { nodeModules } from '../client/node/bundler/polyfills.ts';
+import { nodeModules } from '../client/bundler/polyfills.ts';
 import { wireVersion } from '../kernel/limits.ts';
 import * as directoryProtocol from '../kernel/protocol/signaling/directory.ts';
 import { abuseContract, listsTopic } from '../kernel/protocol/contracts/abuse.ts';
@@ -153,7 +153,17 @@ const layers: readonly {
   {
     layer: 'dev',
     files: /^web\/dev\//,
-    uses: ['lib', 'values', 'text', 'worker', 'signaling', 'samples', 'node', 'terminal'],
+    uses: [
+      'lib',
+      'values',
+      'text',
+      'worker',
+      'signaling',
+      'samples',
+      'bundler',
+      'node',
+      'terminal',
+    ],
     types: ['http'],
   },
   {
@@ -193,6 +203,11 @@ const layers: readonly {
     types: ['runtime'],
   },
   {
+    layer: 'bundler',
+    files: /^web\/client\/bundler\//,
+    uses: ['lib', 'values', 'text', 'packages', 'api', 'sdk'],
+  },
+  {
     layer: 'node',
     files: /^web\/client\/node\//,
     uses: [
@@ -206,6 +221,7 @@ const layers: readonly {
       'api',
       'sdk',
       'embed',
+      'bundler',
       'worker',
       'rewriter',
       'signaling',
@@ -241,6 +257,7 @@ const layers: readonly {
       'timing',
       'site data',
       'api',
+      'bundler',
     ],
     types: ['sdk'],
   },
@@ -256,6 +273,7 @@ const layers: readonly {
       'site data',
       'dashboard',
       'api',
+      'bundler',
       'sdk',
       'embed',
     ],
@@ -449,7 +467,7 @@ test('the dependencies are those that the server or the command line imports', (
   const installed = Object.keys({ ...manifest.dependencies, ...manifest.optionalDependencies });
   expect(installed).toEqual(expect.arrayContaining(packagesImportedBy('signaling/main.ts')));
   // The bundler resolves these when a job is submitted.
-  const shims = code.filter((file) => file.startsWith('web/client/node/bundler/shims/'));
+  const shims = code.filter((file) => file.startsWith('web/client/bundler/shims/'));
   const polyfills = [
     ...packagesImportedBy(...shims),
     ...Object.values(nodeModules).flatMap(

@@ -12,7 +12,7 @@ const withoutInlining = (run: Program['run']): Program['run'] =>
   new NativeProxy(run, Object.create(null) as ProxyHandler<Program['run']>);
 
 /**
- * For the `fetch` that the command line bundles with a job (web/client/node/bundler/shims). Unlike
+ * For the `fetch` that the command line bundles with a job (web/client/bundler/shims). Unlike
  * `task.read`, it works while the code loads.
  */
 function provideSharedFiles({ shared, packed, read }: EngineContext): void {

@@ -56,3 +56,9 @@ function importedBy(entry: string): (id: string, context: Rolldown.ChunkingConte
     return found.has(id);
   };
 }
+
+/** The bundler's chunks start like its Worker, so that the service worker can leave them out. */
+export const workerChunkName = ({ moduleIds }: Rolldown.PreRenderedChunk): string =>
+  moduleIds.some((id) => /shim-packages|client.bundler/.test(id))
+    ? 'assets/bundler-worker-[name]-[hash].js'
+    : 'assets/[name]-[hash].js';

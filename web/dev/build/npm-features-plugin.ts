@@ -17,7 +17,8 @@ const hostingFeatures = featuresAt({
 });
 const npmFeatures = featuresAt({
   'terminal/handlers/donors.ts': 'Donating from a terminal',
-  'client/node/bundler/build-bundle.ts': 'Bundling JavaScript',
+  'client/bundler/build-bundle.ts': 'Bundling JavaScript',
+  'client/node/bundler/node-host.ts': 'Bundling JavaScript',
   'client/node/embedded-site.ts':
     '"lull share" is not running and LULL_URL names no site. Computing without one',
   'client/node/embedded-store.ts': 'A store node',

@@ -15,9 +15,10 @@ export function serviceWorker(): Plugin {
     enforce: 'post',
     async generateBundle(_options, bundle) {
       // Source maps and the files that other sites import are not part of the page. Few users need
-      // the rewriter's 14 MB.
+      // the rewriter's 14 MB, or the bundler's 16 MB.
       const names = Object.keys(bundle).filter(
-        (name) => /^assets\/(?!rewrite)/.test(name) && !name.endsWith('.map'),
+        (name) =>
+          /^assets\/(?!rewrite|bundler-worker|esbuild-)/.test(name) && !name.endsWith('.map'),
       );
       const sandbox = bundle['sandbox.html'];
       if (sandbox?.type !== 'asset')

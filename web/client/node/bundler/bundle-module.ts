@@ -1,12 +1,25 @@
-// Bundles a job's module with all its imports, because the sandbox has no file system or network to
-// load them from.
-import { basename, extname } from 'node:path';
-import { withTaskAt } from '../../../data/text/code/task-passing.ts';
-import { badInput } from '../../sdk/errors.ts';
-import type { BuiltBundle, BundledModule, BundleOptions } from './build-bundle.ts';
-import { mayNeedPolyfills } from './polyfills.ts';
+// Bundles a module on disk with the packages that are installed beside it.
+import { readFile, realpath, stat } from 'node:fs/promises';
+import { basename } from 'node:path';
+import type { JobSpec, SharedData } from '../../api/types.ts';
+import type { BundleOptions } from '../../bundler/build-bundle.ts';
+import { bundleOnHost, type Bundle } from '../../bundler/bundle-on-host.ts';
+import type { Assets } from '../../bundler/trial.ts';
+import { mapStack } from '../../bundler/source-map.ts';
+import { trialLoad, type FileReader } from './trial-load.ts';
 
-export type { BundledModule };
+/** More would outlast the trial, and compiling WebAssembly cannot be interrupted. */
+const trialBytesMax = 12 * 2 ** 20;
+
+export interface BundledModule extends Pick<Bundle, 'code' | 'assets' | 'jobCode'> {
+  /** Maps a stack trace from the sandbox to the user's source files. */
+  readonly mapStack: (stack: string) => string;
+}
+
+interface ModuleOptions extends Omit<BundleOptions, 'shared' | 'trialLoad'> {
+  /** The job's shared files; absent for code that cannot read any. */
+  readonly shared?: JobSpec['shared'] | undefined;
+}
 
 /**
  * `text` is the content of `file`, and is sent unchanged if it needs nothing else.
@@ -15,50 +28,45 @@ export type { BundledModule };
 export async function bundleModule(
   file: string,
   text: string,
-  options: BundleOptions = {},
+  { shared, programArguments = process.argv.slice(2), ...options }: ModuleOptions = {},
 ): Promise<BundledModule> {
-  const [{ calledText, ownCode, ...bundle }, { checkModule }] = await Promise.all([
-    bundleOf(file, text, options),
-    import('../../api/check-module.ts'),
-  ]);
-  const { exportName, spreadsItems = false } = options;
-  const jobCode = () => {
-    const role = spreadsItems ? 'call' : 'item';
-    const { refusals, taskPositions } = checkModule(bundle.code, role, {
-      exportName,
-      text: calledText,
-      ownCode,
-    });
-    if (refusals.length > 0) throw badInput(refusals.join('\n'));
-    return withTaskAt(bundle.code, taskPositions, spreadsItems);
-  };
-  return { ...bundle, jobCode };
+  const loadHost = async () => (await import('./node-host.ts')).nodeHost;
+  // A pipe has no real path.
+  const entry = await realpath(file).catch(() => file);
+  const { code, assets, jobCode, map } = await bundleOnHost(loadHost, entry, text, {
+    ...options,
+    programArguments,
+    shared:
+      shared &&
+      Object.fromEntries(Object.entries(shared).map(([path, data]) => [path, sizeOf(data)])),
+    trialLoad: (bundle, files) => trialLoad(bundle, readersOf(shared ?? {}, files)),
+  });
+  const inOwnText = (stack: string) =>
+    stack.replaceAll(/\bcode(?=:\d+:\d+)/g, () => basename(file));
+  return { code, assets, jobCode, mapStack: map ? (stack) => mapStack(stack, map) : inOwnText };
 }
 
-async function bundleOf(file: string, text: string, options: BundleOptions): Promise<BuiltBundle> {
-  const plain = {
-    code: text,
-    assets: {},
-    mapStack: (stack: string) => stack.replaceAll(/\bcode(?=:\d+:\d+)/g, () => basename(file)),
+const sizeOf = (data: SharedData): number =>
+  typeof data === 'string'
+    ? Buffer.byteLength(data)
+    : data instanceof Uint8Array
+      ? data.length
+      : data.size;
+
+export function readersOf(
+  shared: Readonly<Record<string, SharedData>>,
+  assets: Assets,
+): Map<string, FileReader> {
+  let bytes = 0;
+  const read = async (path: string) => {
+    const asset = assets[path];
+    const size =
+      typeof asset === 'string' ? (await stat(asset)).size : sizeOf(asset ?? shared[path]!);
+    bytes += size;
+    if (bytes > trialBytesMax) return undefined;
+    const data = typeof asset === 'string' ? await readFile(asset) : (asset ?? shared[path]!);
+    if (typeof data === 'object' && 'object' in data) return undefined;
+    return new Uint8Array(await new Blob([data as BlobPart]).arrayBuffer());
   };
-  const isCommonJs = /\bexports\b/.test(text) && !/(?:^|[;}])\s*export\b/m.test(text);
-  const mustChange =
-    options.spreadsItems === true ||
-    options.exportName !== undefined ||
-    isCommonJs ||
-    /^\.([cm]?ts|[jt]sx)$/.test(extname(file));
-  if (!mustChange && !/\b(import|from|require)\b/.test(text) && !mayNeedPolyfills(text))
-    return plain;
-  // Loaded lazily, because most modules import nothing.
-  const { buildBundle } = await import('./build-bundle.ts');
-  const build = (kind: 'browser' | 'portable') =>
-    buildBundle(file, text, { ...options, mustChange, build: kind });
-  try {
-    return (await build('browser')) ?? plain;
-  } catch (error) {
-    // A package's build for browsers may need a page, or lack exports, while its other one works.
-    const portable = await build('portable').catch(() => undefined);
-    if (portable === undefined) throw error;
-    return portable;
-  }
+  return new Map(Object.keys({ ...shared, ...assets }).map((path) => [path, () => read(path)]));
 }

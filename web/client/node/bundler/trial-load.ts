@@ -2,12 +2,10 @@
 // rather than on a donor. No item is run, and nothing that happens here changes the bundle.
 import { Worker } from 'node:worker_threads';
 import { donorGlobals } from '../../../data/values/allowed-globals.ts';
+import { ownExportsName, type Trial } from '../../bundler/trial.ts';
 
 /** The sandbox's time limit for loading code. */
 const loadMsMax = 4_000;
-
-/** A bundle whose default export is not the module's own has the module's exports under this name. */
-export const ownExportsName = 'lull$exports';
 
 const workerScript = `
 import process from 'node:process';
@@ -39,21 +37,6 @@ for (const event of ['unhandledRejection', 'uncaughtException']) process.on(even
 process.once('beforeExit', () => end(stray));
 const functionsOf = (exports) => new Map(Object.entries(exports).filter(([, value]) => typeof value === 'function').map(([name, fn]) => [name, Function.prototype.toString.call(fn)]));
 import(workerData.url).then((module) => functionsOf(module.${ownExportsName} ?? module)).then((functions) => end(undefined, functions), end);`;
-
-export interface ModuleLoadError {
-  readonly name: string;
-  readonly message: string;
-  /** With positions in the bundle as `code:line:column`. */
-  readonly stack: string;
-}
-
-/** Empty if the trial has timed out or given up. */
-export interface Trial {
-  /** What the module has thrown while loading. */
-  readonly thrown?: ModuleLoadError;
-  /** The text of each function that it exports. */
-  readonly functions?: ReadonlyMap<string, string>;
-}
 
 /** Gives nothing for a file that is not worth reading here, which ends the trial. */
 export type FileReader = () => Promise<Uint8Array | undefined>;

@@ -1,6 +1,0 @@
-/// <reference types="vite/client" />
-// The text of the shims, which Lull's build embeds.
-export const shimSource = (name: string): Promise<string> =>
-  import.meta.glob<string>('./shims/**/*.ts', { query: '?raw', import: 'default' })[
-    `./shims/${name}`
-  ]!();
