@@ -1,6 +1,6 @@
 // Unpacks an npm tarball in memory. The file is a stranger's, so its sizes and paths are checked.
 import { Gunzip } from 'fflate';
-import { concatBytes } from '../../kernel/lib/bytes/bytes.ts';
+import { concatBytes, equalBytes } from '../../kernel/lib/bytes/bytes.ts';
 import { PackageError } from './package-error.ts';
 
 type Bytes = Uint8Array<ArrayBuffer>;
@@ -39,15 +39,20 @@ export function unpackTarball(
 export const badArchive = (title: string, cause: string): PackageError =>
   new PackageError('bad-archive', `${title} cannot be unpacked (${cause}). Name another version.`);
 
-/** Browsers' own decoder refuses the padding that some published tarballs end with. */
 function inflate(tarball: Bytes, charge: (bytes: number) => void): Bytes {
   const chunks: Uint8Array[] = [];
   const gunzip = new Gunzip((chunk) => {
     charge(chunk.length);
     chunks.push(chunk);
   });
-  for (let at = 0; at < tarball.length; at += sliceBytes)
-    gunzip.push(tarball.subarray(at, at + sliceBytes), at + sliceBytes >= tarball.length);
+  try {
+    for (let at = 0; at < tarball.length; at += sliceBytes)
+      gunzip.push(tarball.subarray(at, at + sliceBytes), at + sliceBytes >= tarball.length);
+  } catch (error) {
+    // Some programs pad the compressed file. npm ignores whatever follows a complete archive.
+    const end = concatBytes(chunks.slice(-3)).subarray(-blockBytes);
+    if (error instanceof PackageError || !equalBytes(end, new Uint8Array(blockBytes))) throw error;
+  }
   return concatBytes(chunks);
 }
 
