@@ -20,6 +20,8 @@ describe('the environment', () => {
     [{ ICE_SERVERS: 'stun:x' }, 'ICE_SERVERS is not valid JSON.'],
     [{ ICE_SERVERS: '{}' }, 'ICE_SERVERS is not a valid list of ICE servers'],
     [{ ICE_SERVERS: '[{"urls":"http://x"}]' }, 'urls must start with stun: or turn:'],
+    [{ REGISTRY_NPM: 'http://me:secret@127.0.0.1/' }, 'REGISTRY_NPM must be'],
+    [{ REGISTRY_PYPI: 'http://127.0.0.1/simple,files' }, 'REGISTRY_PYPI must be'],
     [{ PYTHON_MIRROR: 'wheels' }, 'PYTHON_MIRROR must be'],
     [{ PYTHON_MIRROR: 'http://me:secret@127.0.0.1/' }, 'PYTHON_MIRROR must be'],
     [{ SITE_NAME: 'x'.repeat(101) }, 'SITE_NAME may have at most 100 characters.'],

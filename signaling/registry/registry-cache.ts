@@ -17,7 +17,7 @@ const reportEveryMs = 10_000;
 
 export interface Wanted extends Route {
   readonly address: RegistryAddress;
-  /** Receives the size of what is downloaded for this request. */
+  /** Receives the size of each download and of each file that is returned. It may throw. */
   readonly charge: (bytes: number) => void;
 }
 
@@ -80,6 +80,10 @@ export class RegistryCache {
     if (!Object.hasOwn(files, file)) throw new DownloadError('not-found', 'there is no such file');
     const { url, integrity } = files[file]!;
     const path = this.#folder.pathOf(`file ${url} ${integrity}`);
+    // The charge comes first, because even hashing a cached file is work.
+    const chargeSize = async () =>
+      wanted.charge((await stat(path).catch(() => undefined))?.size ?? 0);
+    await chargeSize();
     if (await hasIntegrity(path, integrity)) {
       await this.#folder.use(path);
       return path;
@@ -92,6 +96,7 @@ export class RegistryCache {
         verified(chunks, integrity, 'its hash differs from the one that the registry lists'),
       );
     });
+    await chargeSize();
     return path;
   }
 

@@ -257,8 +257,8 @@ test('other websites cannot use a site on loopback, nor can visitors through a p
     405,
     null,
   ]);
-  expect(await statusOf(site.port, statsPath, { Host: `rebound.test:${site.port}` })).toBe(403);
-  expect(await statusOf(site.port, statsPath, { 'X-Forwarded-For': '192.0.2.1' })).toBe(403);
+  expect(await statusOf(site.port, statsPath, { Host: `rebound.test:${site.port}` })).toBe(404);
+  expect(await statusOf(site.port, statsPath, { 'X-Forwarded-For': '192.0.2.1' })).toBe(404);
   expect(mock.requests).toEqual([]);
   expect(await statusOf(site.port, statsPath, { Host: `localhost:${site.port}` })).toBe(200);
 });

@@ -1,5 +1,4 @@
 // Passes the packages of npm and PyPI on to the site's own pages, and decides who may have them.
-import { stat } from 'node:fs/promises';
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import {
   registryHeader,
@@ -72,14 +71,16 @@ export class RegistryServer {
   }
 
   async #respond(path: string, request: IncomingMessage, response: ServerResponse): Promise<void> {
-    const { settings, proxyHops } = this.options;
+    const { settings, audience, proxyHops } = this.options;
     const [cache, quota] = [this.#cache, this.#quota];
-    if (!this.#isFromOwnPage(request))
+    if (request.headers[registryHeader.toLowerCase()] === undefined)
       throw new DownloadError('forbidden', 'the site passes packages on only to its own pages');
     const route = routeOf(path);
     if (route === undefined) throw new DownloadError('bad-name', 'the name is not valid');
     const address = settings?.[route.registry];
-    if (cache === undefined || !address) throw new DownloadError('off', 'the registry is off');
+    const isLocalOnly = audience === 'loopback' && quota === undefined;
+    if (cache === undefined || !address || (isLocalOnly && !isLocal(request)))
+      throw new DownloadError('off', 'the registry is off');
     const visitor = requestAddress(request, proxyHops);
     if (quota?.admits(visitor) === false) throw quotaError();
     // Each step checks the quota again, because many requests may have been admitted at once.
@@ -93,9 +94,7 @@ export class RegistryServer {
       charge(JSON.stringify(metadata).length);
       return sendJson(response, 200, metadata);
     }
-    const file = await this.#awhile(cache.file(wanted, route.file));
-    charge((await stat(file)).size);
-    await sendFile(file, request, response);
+    await sendFile(await this.#awhile(cache.file(wanted, route.file)), request, response);
   }
 
   async #awhile<T>(download: Promise<T>): Promise<T> {
@@ -103,16 +102,9 @@ export class RegistryServer {
     if (result === undefined) throw new DownloadError('downloading', 'the download is under way');
     return result;
   }
-
-  /**
-   * Another site's page cannot send the header, unless it has rebound its own name to this machine.
-   * So a site that is meant only for this machine also checks the name by which it was reached.
-   */
-  #isFromOwnPage(request: IncomingMessage): boolean {
-    const { headers } = request;
-    if (headers[registryHeader.toLowerCase()] === undefined) return false;
-    if (this.options.audience !== 'loopback' || this.#quota !== undefined) return true;
-    const hostname = (headers.host ?? '').replace(/:\d+$/, '');
-    return isLoopbackHostname(hostname) && forwardedFor(request).length === 0;
-  }
 }
+
+/** False behind a proxy, and for another site's page that has rebound its name to this machine. */
+const isLocal = (request: IncomingMessage): boolean =>
+  isLoopbackHostname((request.headers.host ?? '').replace(/:\d+$/, '')) &&
+  forwardedFor(request).length === 0;
