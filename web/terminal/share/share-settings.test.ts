@@ -17,9 +17,19 @@ test("listens on loopback whatever the shell's settings, and names each outside 
     iceServers: [{ urls: 'stun:stun.cloudflare.com:3478' }],
     sharesEngines: true,
   });
-  expect(hostsIn(env)).toEqual(['stun.cloudflare.com', 'cdn.jsdelivr.net']);
-  expect(hostsIn(shareEnvironment(parse('--lan'), { PYTHON_MIRROR: 'off' }))).toEqual([]);
-  const own = { ICE_SERVERS: '[{"urls":"stun:lab.test"}]', PYTHON_MIRROR: 'https://m.test/a' };
+  expect(hostsIn(env)).toEqual([
+    'stun.cloudflare.com',
+    'cdn.jsdelivr.net',
+    'registry.npmjs.org',
+    'pypi.org',
+  ]);
+  const off = { PYTHON_MIRROR: 'off', REGISTRY_NPM: 'off', REGISTRY_PYPI: 'off' };
+  expect(hostsIn(shareEnvironment(parse('--lan'), off))).toEqual([]);
+  const own = {
+    ...off,
+    ICE_SERVERS: '[{"urls":"stun:lab.test"}]',
+    PYTHON_MIRROR: 'https://m.test/a',
+  };
   expect(hostsIn(shareEnvironment(parse(), own))).toEqual(['lab.test', 'm.test']);
 });
 

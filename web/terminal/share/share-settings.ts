@@ -1,5 +1,6 @@
 // The server's settings for `lull share`, and what they reveal to outside services.
 import { relayGibPerDayMax } from '../../../signaling/options-from-environment.ts';
+import { registryAddressOf } from '../../../signaling/registry/registry-settings.ts';
 import { officialPackagesUrl } from '../../data/values/python/pyodide-lock-file.ts';
 import type { Environment } from '../../client/node/folders.ts';
 import type { ShareCommand } from '../commands/share.ts';
@@ -31,11 +32,15 @@ export function shareEnvironment({ lan, port }: ShareCommand, env: Environment):
 }
 
 /** Returns one sentence for each outside service other than the tunnel's. */
-export function outsideServices({
-  ICE_SERVERS,
-  TURN_SERVERS,
-  PYTHON_MIRROR,
-}: Environment): string[] {
+export function outsideServices(env: Environment): string[] {
+  const { ICE_SERVERS, TURN_SERVERS, PYTHON_MIRROR } = env;
+  const registries = [
+    registryAddressOf(env, 'REGISTRY_NPM'),
+    registryAddressOf(env, 'REGISTRY_PYPI'),
+  ];
+  const registryHosts = new Set(
+    registries.flatMap((one) => (one ? new URL(one.url).hostname : [])),
+  );
   const hosts = new Set(`${ICE_SERVERS} ${TURN_SERVERS}`.match(/(?<=\b(?:stun|turn)s?:)[\w.-]+/g));
   const mirror =
     PYTHON_MIRROR === 'off' ? undefined : new URL(PYTHON_MIRROR || officialPackagesUrl).hostname;
@@ -46,5 +51,6 @@ export function outsideServices({
     ...(mirror === undefined
       ? []
       : [`${mirror} sees which Python packages this machine downloads for your donors.`]),
+    ...[...registryHosts].map((host) => `${host} sees which of its packages members ask for.`),
   ];
 }
