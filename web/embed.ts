@@ -13,6 +13,7 @@ import { localDonorOf } from './adapters/profile/local-donor.ts';
 import { relayOnly } from './adapters/profile/relay-only-setting.ts';
 import { missingFeature, missingTransport } from './adapters/browser/feature-check.ts';
 import { rewriteProgram } from './adapters/workers/rewriter-client.ts';
+import { withoutRegistries } from './data/packages/without-registries.ts';
 import { fetchSiteTime } from './adapters/browser/clock-skew.ts';
 import { isLinkReplaced } from './adapters/server/replaced-link.ts';
 import { thisPagesSite } from './adapters/server/site-access.ts';
@@ -97,7 +98,7 @@ async function serve({
   const lull = createLull(
     Object.assign(kernel, {
       runsCode: false,
-      fetch: asMemberOf(network, thisPagesSite().fetch),
+      fetch: withoutRegistries(asMemberOf(network, thisPagesSite().fetch)),
       rewrite: rewriteProgram,
       signerOf: signerOfSeed,
       warn: warnOnConsole,

@@ -10,7 +10,7 @@ import { unzipSync } from 'fflate';
 import { proxyFor } from '../../signaling/http/outbound-proxy.ts';
 import { PackageCache } from '../../signaling/http/package-cache.ts';
 import { defaultServerLimits } from '../../signaling/limits.ts';
-import { packageName } from '../../web/client/sdk/runtimes/read-wheel.ts';
+import { packageName } from '../../web/client/sdk/runtimes/requirement.ts';
 import { importsOf } from '../../web/client/sdk/runtimes/scan-python-imports.ts';
 import {
   officialPackagesUrl,

@@ -2,6 +2,7 @@
 import { readFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { importsOf } from '../../client/sdk/runtimes/scan-python-imports.ts';
+import { allowsVersion } from '../../client/sdk/runtimes/script-metadata.ts';
 import type { Job } from '../../client/api/types.ts';
 import { withoutEffects } from '../../data/text/json/without-effects.ts';
 import { pathExists, type InputFiles } from '../input/input-files.ts';
@@ -64,7 +65,13 @@ export async function localPackages(
   site: PackageIndex,
 ): Promise<LocalPackages> {
   try {
-    if (python && program.libraries?.length) return await python.packages(program, site);
+    if (python && program.libraries?.length) {
+      const { wheels, shared } = await python.packages(program, site);
+      // The script's own demands outrank what happens to be installed here.
+      const isAllowed = ({ name }: File) =>
+        allowsVersion(program.code, ...(name.split('-', 2) as [string, string]));
+      return { wheels: wheels.filter(isAllowed), shared };
+    }
   } catch (error) {
     if (!(error instanceof LocalPythonError)) throw error;
   }

@@ -17,7 +17,7 @@ import { reduceRunner } from '../../client/node/reduce.ts';
 import { deferred } from '../../client/sdk/lib/deferred.ts';
 import { createLull } from '../../client/sdk/lull.ts';
 import { createPortConnection } from '../../client/sdk/remote/remote-net.ts';
-import { packageName } from '../../client/sdk/runtimes/read-wheel.ts';
+import { packageName } from '../../client/sdk/runtimes/requirement.ts';
 import { SitePackages } from '../../client/sdk/runtimes/site-packages.ts';
 import { hostOf } from '../../client/sdk/testing/lull-of.ts';
 import type { Inputs, Job, JobSpec } from '../../client/api/types.ts';

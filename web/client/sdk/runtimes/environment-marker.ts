@@ -1,8 +1,9 @@
 // Evaluates the condition of a wheel's dependency (PEP 508) for the donors' Python, such as
 // `(os_name == "nt" or python_version < "3.11") and extra == "test"`.
+import { clausesOf, isVersion, satisfies } from './python-version.ts';
 
-/** `python` is a version such as '3.14.2'. @throws SyntaxError */
-export function markerHolds(marker: string, python: string): boolean {
+/** `python` is a version such as '3.14.2', and `extra` a normalised name. @throws SyntaxError */
+export function markerHolds(marker: string, python: string, extra = ''): boolean {
   const environment: Readonly<Record<string, string>> = {
     python_version: python.split('.', 2).join('.'),
     python_full_version: python,
@@ -13,6 +14,7 @@ export function markerHolds(marker: string, python: string): boolean {
     platform_system: 'Emscripten',
     platform_machine: 'wasm32',
     os_name: 'posix',
+    extra,
   };
   const tokens: string[] = marker.match(/"[^"]*"|'[^']*'|[\w.]+|[<>=!~]+|\S/g) ?? [];
   const accept = (token: string) => tokens[0] === token && tokens.shift() !== undefined;
@@ -41,7 +43,7 @@ export function markerHolds(marker: string, python: string): boolean {
     expect(/^\)$/);
     return holds;
   }
-  /** Other variables, such as `extra`, are empty. Old wheels write `os.name` for `os_name`. */
+  /** Other variables, such as `platform_release`, are empty. Old wheels write `os.name` for `os_name`. */
   function value(): string {
     const token = expect(/^["'a-z]./);
     return /^["']/.test(token) ? token.slice(1, -1) : (environment[token.replace('.', '_')] ?? '');
@@ -54,23 +56,6 @@ export function markerHolds(marker: string, python: string): boolean {
 
 function compare(left: string, operator: string, right: string): boolean {
   if (operator === 'in') return right.includes(left);
-  if (operator === '!=') return !compare(left, '==', right);
-  const [a, b] = [versionOf(left), versionOf(right)];
-  if (!a || !b || operator === '===') return operator.includes('=') && left === right;
-  const orderOfFirst = (length: number) =>
-    Array.from({ length }, (_, i) => (a.release[i] ?? 0) - (b.release[i] ?? 0)).find(Boolean) ?? 0;
-  if (right.endsWith('.*')) return operator === '==' && orderOfFirst(b.release.length) === 0;
-  const order = orderOfFirst(Math.max(a.release.length, b.release.length)) || a.phase - b.phase;
-  if (operator === '~=') return order >= 0 && orderOfFirst(b.release.length - 1) === 0;
-  return operator.includes(order < 0 ? '<' : order > 0 ? '>' : '=');
-}
-
-/** Donors run a final release, so pre-releases (-1) and post-releases (1) need no finer order. */
-function versionOf(text: string): { release: number[]; phase: number } | undefined {
-  const [, release, suffix] = /^(\d+(?:\.\d+)*)(?:\.\*|\.?(a|b|rc|dev|post)\d*)?$/.exec(text) ?? [];
-  if (release === undefined) return undefined;
-  return {
-    release: release.split('.').map(Number),
-    phase: suffix === 'post' ? 1 : suffix ? -1 : 0,
-  };
+  if (isVersion(left) && clausesOf(operator + right)) return satisfies(left, operator + right);
+  return operator === '!=' ? left !== right : operator.includes('=') && left === right;
 }

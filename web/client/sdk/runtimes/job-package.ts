@@ -1,7 +1,8 @@
 // Describes the packages of a Python job, and sorts them for installation.
 import type { LockedPackage } from '../../../data/values/python/pyodide-lock-file.ts';
 import type { ObjectRef } from '../../api/types.ts';
-import { checkWheelName, packageName, readWheel, type Wheel } from './read-wheel.ts';
+import { checkWheelName, readWheel, type Wheel } from './read-wheel.ts';
+import { packageName } from './requirement.ts';
 import type { SitePackages } from './site-packages.ts';
 
 export interface JobPackage extends Wheel {

@@ -1,7 +1,7 @@
 // Reads a Python wheel: its target platform, its modules and its requirements.
 import { unzipSync } from 'fflate';
 import type { PythonBuild } from '../../../data/values/python/pyodide-lock-file.ts';
-import { markerHolds } from './environment-marker.ts';
+import { appliesOnDonors, packageName, parseRequirement, type Requirement } from './requirement.ts';
 
 export interface Wheel {
   readonly fileName: string;
@@ -15,8 +15,6 @@ export interface Wheel {
 
 /** An unusable wheel. The message is user-facing. */
 export class WheelError extends Error {}
-
-export const packageName = (name: string): string => name.replaceAll(/[-_.]+/g, '-').toLowerCase();
 
 /** @throws WheelError if a browser's Python cannot use a wheel of this name */
 export function checkWheelName(
@@ -46,25 +44,23 @@ export function checkWheelName(
       `${fileName} was built for ${other}. Lull needs the one that ends in ${expectedTag}.whl, or in none-any.whl.`,
     );
   }
-  if (
-    !forPython
-      .split('.')
-      .some(
-        (one) =>
-          one === 'py3' ||
-          one === mine ||
-          (/^cp3\d+$/.test(one) && parts.at(-2) === 'abi3') ||
-          one === `py${mine.slice(2)}`,
-      )
-  )
+  const fitsPython = (tag: string) => {
+    const [, kind, minor] = /^(py|cp)3(\d*)$/.exec(tag) ?? [];
+    const fitsLater = kind === 'py' || (kind === 'cp' && parts.at(-2) === 'abi3');
+    return tag === mine || (fitsLater && Number(minor) <= Number(python.split('.')[1]));
+  };
+  if (!forPython.split('.').some(fitsPython))
     throw new WheelError(
       `${fileName} was built for another version of Python (${forPython}). Lull runs Python ${python}.`,
     );
   return packageName(parts[0]!);
 }
 
-/** @throws WheelError */
-export async function readWheel(file: File, build: PythonBuild): Promise<Wheel> {
+/** `metadata` is the text of its METADATA file. @throws WheelError */
+export async function readWheel(
+  file: File,
+  build: PythonBuild,
+): Promise<Wheel & { readonly metadata: string }> {
   const name = checkWheelName(file.name, build);
   const modules = new Set<string>();
   let metadata: Uint8Array | undefined;
@@ -84,26 +80,35 @@ export async function readWheel(file: File, build: PythonBuild): Promise<Wheel> 
   }
   if (metadata === undefined)
     throw new WheelError(`${file.name} is damaged or is not a wheel. Download it again.`);
-  const requires = requirementsIn(new TextDecoder().decode(metadata), build).map((one) => one.name);
-  return { fileName: file.name, name, modules: [...modules], requires };
+  const text = new TextDecoder().decode(metadata);
+  const requires = requirementsIn(text, build).map((one) => one.name);
+  return { fileName: file.name, name, modules: [...modules], requires, metadata: text };
 }
 
-/** A name, then extras with a version or a URL (which may contain a semicolon), then a marker. */
-const requirement = /^Requires-Dist:\s*([\w.-]+)([^;@\r\n]*)(?:@ *\S+ *)?(?:;(.*))?$/gim;
-
-/** Those that apply on donors. `versions` is the text after the name, such as '>=1.2'. */
+/** The requirements that apply on donors: the package's own, or those that an `extra` adds. */
 export function requirementsIn(
   metadata: string,
   { python }: PythonBuild,
-): { name: string; versions: string }[] {
-  const headers = metadata.split(/\r?\n\r?\n/, 1)[0]!.replaceAll(/\r?\n[ \t]+/g, ' ');
-  return [...headers.matchAll(requirement)].flatMap(([, name, versions, marker]) => {
+  extra?: string,
+): Requirement[] {
+  return headersIn(metadata, 'Requires-Dist').flatMap((text) => {
     try {
-      const applies = marker === undefined || markerHolds(marker, python);
-      return applies ? [{ name: packageName(name!), versions: versions!.trim() }] : [];
+      const one = parseRequirement(text);
+      const isOwn = appliesOnDonors(one, python);
+      return (extra === undefined ? isOwn : !isOwn && appliesOnDonors(one, python, extra))
+        ? [one]
+        : [];
     } catch {
       // The wheel may well work. If it does need the package, its import will name it.
       return [];
     }
   });
+}
+
+export const extrasIn = (metadata: string): string[] =>
+  headersIn(metadata, 'Provides-Extra').map(packageName);
+
+function headersIn(metadata: string, name: string): string[] {
+  const headers = metadata.split(/\r?\n\r?\n/, 1)[0]!.replaceAll(/\r?\n[ \t]+/g, ' ');
+  return [...headers.matchAll(new RegExp(`^${name}:(.*)$`, 'gim'))].map(([, text]) => text!.trim());
 }

@@ -34,6 +34,7 @@ const draftSchema = v.strictObject({
   modules: v.optional(v.array(v.strictObject({ path: text(1_000), text: code })), []),
   entryPath: v.optional(text(1_000), ''),
   files: v.optional(v.array(fileSchema), []),
+  pythonVersions: v.optional(v.record(text(214), text(200)), {}),
   reduce: v.optional(code, ''),
   args: v.optional(text(1_000_000), ''),
   storedArgs: v.optional(v.record(v.string(), v.pipe(v.string(), v.hexadecimal())), {}),
@@ -61,7 +62,8 @@ export function draftToText(draft: Draft): string {
     ),
   );
   const unusedModules = runtime === 'js' ? {} : { modules: [], entryPath: '' };
-  const edited = Object.entries({ ...draft, storedArgs, ...unusedModules }).filter(
+  const pythonVersions = runtime === 'python' ? draft.pythonVersions : {};
+  const edited = Object.entries({ ...draft, storedArgs, pythonVersions, ...unusedModules }).filter(
     ([key, value]) =>
       Object.hasOwn(draftSchema.entries, key) &&
       !['code', 'files', 'checking'].includes(key) &&

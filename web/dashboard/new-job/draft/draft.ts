@@ -43,6 +43,8 @@ export interface Draft extends InputDraft, OptionDraft {
   readonly entryPath: string;
   /** Includes the files of the other runtimes. */
   readonly files: readonly DraftFile[];
+  /** The versions that were chosen for the packages that the Python code names. */
+  readonly pythonVersions: Readonly<Record<string, string>>;
   readonly args: string;
   /** What the arguments of a cloned job, and the placeholders in them, stand for. */
   readonly storedArgs: StoredValues;
@@ -75,6 +77,7 @@ export const emptyDraft: Draft = {
   modules: [],
   entryPath: '',
   files: [],
+  pythonVersions: {},
   args: '',
   storedArgs: {},
   reduce: '',

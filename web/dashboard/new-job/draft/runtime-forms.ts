@@ -51,7 +51,7 @@ export default function run(item: string, task: Task) {
     choice: 'Python',
     template: 'def run(item, task):\n    return item\n',
     filesHint:
-      'Packages are wheels (.whl). All other files, including your own modules, are in the working directory.',
+      'A wheel (.whl) is installed as a package. All other files, including your own modules, are in the working directory.',
     readsFile: (path) => `open(${quoted(path)})`,
     awaitsTask: false,
   },

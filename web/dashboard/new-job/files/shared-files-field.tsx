@@ -118,11 +118,7 @@ export function SharedFilesField({
         )}
       </div>
       <span id={`${id}-hint`} className={shownError === undefined ? 'hint' : 'hint wrong'}>
-        {shownError === undefined ? (
-          `${filesHint} A folder’s hidden files are left out.`
-        ) : (
-          <WithLinks text={shownError} />
-        )}
+        {shownError ?? `${filesHint} A folder’s hidden files are left out.`}
       </span>
     </Section>
   );
@@ -136,15 +132,3 @@ const ReadSnippet = ({ code }: { code: string }) => (
     <code>{code}</code> <CopyButton label="Copy" text={code} />
   </>
 );
-
-/** Turns URLs into links, so that a missing package is one click away. */
-const WithLinks = ({ text }: { text: string }) =>
-  text.split(/(https:\/\/[^\s]+)/).map((part, i) =>
-    i % 2 === 0 ? (
-      part
-    ) : (
-      <a key={part} href={part} target="_blank" rel="noreferrer">
-        {decodeURIComponent(part.split('/').at(-1)!)}
-      </a>
-    ),
-  );

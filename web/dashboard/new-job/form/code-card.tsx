@@ -1,12 +1,11 @@
 import { useState, type ReactNode } from 'react';
-import { takesSource } from '../../../client/api/runtimes.ts';
+import { takesOption, takesSource } from '../../../client/api/runtimes.ts';
 import type { PickedFile } from '../../components/choose-files.tsx';
-import { useDeps } from '../../shell/deps.ts';
 import { choiceOfRuntime, codeOf, activeFilesOf, type Draft } from '../draft/draft.ts';
 import { withFiles, type DraftFile } from '../draft/draft-files.ts';
 import { draftStore } from '../draft/draft-store.ts';
 import { droppedFiles } from '../files/dropped-files.ts';
-import { useMissingPackages } from '../submit/resolve-files.ts';
+import { PythonPackagesField } from '../packages/python-packages-field.tsx';
 import { ProgramField } from './program-field.tsx';
 import { SourceField } from './source-field.tsx';
 import { SharedFilesField } from '../files/shared-files-field.tsx';
@@ -30,7 +29,6 @@ export function CodeCard({
   const [over, setOver] = useState(false);
   const { runtime } = draft;
   const used = activeFilesOf(draft);
-  const missing = useMissingPackages(draft, useDeps());
   const remove = (files: readonly DraftFile[]) => {
     const removed = new Set(files);
     onChange({ files: draft.files.filter((each) => !removed.has(each)) });
@@ -94,10 +92,13 @@ export function CodeCard({
       ) : (
         <SourceField draft={draft} runtime={runtime} error={wrong('Code')} onChange={onChange} />
       )}
+      {takesOption(runtime, 'packages') && (
+        <PythonPackagesField draft={draft} onChange={onChange} />
+      )}
       <SharedFilesField
         runtime={runtime}
         files={used.filter((file) => !isProgram(file))}
-        error={wrong('Files') ?? missing}
+        error={wrong('Files')}
         onAdd={(added) => onChange({ files: withFiles(draftStore.current().draft.files, added) })}
         onRemove={remove}
       />

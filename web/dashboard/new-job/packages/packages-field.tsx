@@ -1,3 +1,4 @@
+import type { ReactNode } from 'react';
 import { PackageList, type PackageVersion } from '../../components/package-list.tsx';
 
 /** Shows the packages that a job's code uses, in any language. It is empty if there are none. */
@@ -11,7 +12,7 @@ export function PackagesField({
   packages: readonly PackageVersion[];
   /** What is being done now; undefined if nothing is. */
   progress: string | undefined;
-  error: string | undefined;
+  error: ReactNode;
   onStop: () => void;
   /** Chooses the versions again. */
   onUpdate: () => void;

@@ -1,25 +1,38 @@
 // Resolves the files to submit with a draft, including the Python packages that the site provides.
-import { useEffect, useState } from 'react';
 import { takesOption } from '../../../client/api/runtimes.ts';
 import type { JobSpec, Lull, ObjectRef } from '../../../client/api/types.ts';
+import type {
+  PackageSources,
+  PythonPackages,
+} from '../../../client/sdk/runtimes/python-packages.ts';
 import { parseListing } from '../../../data/values/pack-listing.ts';
 import { objectId } from '../../../kernel/lib/ids.ts';
 import type { DashboardDeps } from '../../shell/deps.ts';
 import { codeOf, activeFilesOf, type Draft } from '../draft/draft.ts';
 import { withFiles, type DraftFile } from '../draft/draft-files.ts';
-import { explainFailure } from '../files/explain-failure.ts';
+
+type Deps = Pick<DashboardDeps, 'lull' | 'packages'>;
+
+/** What the page has fetched from the index of Python packages. */
+export const indexCache = new Map<string, unknown>();
+
+export async function pythonPackagesOf(
+  draft: Draft,
+  { lull, packages: find }: Deps,
+  progress: Pick<PackageSources, 'track' | 'onWait' | 'signal'> = {},
+): Promise<PythonPackages> {
+  // The user's own modules may import packages too.
+  const { shared = {}, packages = [] } = fileOptionsOf(await unpacked(activeFilesOf(draft), lull));
+  const read = async (ref: ObjectRef) => new Uint8Array(await (await lull.get(ref)).arrayBuffer());
+  const sources = { ...progress, read, kept: draft.pythonVersions, cache: indexCache };
+  return find(pythonOf(draft), packages, shared, sources);
+}
 
 /** @throws Error that names the missing packages and the remedy */
-export async function resolveDraftFiles(
-  draft: Draft,
-  { lull, packages: find }: Pick<DashboardDeps, 'lull' | 'packages'>,
-): Promise<readonly DraftFile[]> {
-  const files = await unpacked(activeFilesOf(draft), lull);
+export async function resolveDraftFiles(draft: Draft, deps: Deps): Promise<readonly DraftFile[]> {
+  const files = await unpacked(activeFilesOf(draft), deps.lull);
   if (!takesOption(draft.runtime, 'packages')) return files;
-  // The user's own modules may import packages too.
-  const { shared = {}, packages: own = [] } = fileOptionsOf(files);
-  const read = async (ref: ObjectRef) => new Uint8Array(await (await lull.get(ref)).arrayBuffer());
-  const { packages, errors } = await find(pythonOf(draft), own, shared, { read });
+  const { packages, errors } = await pythonPackagesOf(draft, deps);
   if (errors.length > 0) throw new Error(errors.join(' '));
   return [
     ...files.filter(({ role }) => role !== 'package'),
@@ -82,33 +95,4 @@ export function fileOptionsOf(
 }
 
 /** The reduce step may need packages too. */
-const pythonOf = (draft: Draft) => `${codeOf(draft)}\n${draft.reduce}`;
-
-const debounceMs = 700;
-
-/**
- * A message about imports that no package provides, updated once typing pauses; undefined if none
- * is missing.
- */
-export function useMissingPackages(draft: Draft, deps: DashboardDeps): string | undefined {
-  const [error, setError] = useState<string>();
-  const { runtime, files } = draft;
-  const hasPackages = takesOption(runtime, 'packages');
-  const code = hasPackages ? pythonOf(draft) : '';
-  useEffect(() => {
-    let isActive = true;
-    const report = (found: string | undefined) => isActive && setError(found);
-    const check = () =>
-      resolveDraftFiles(draft, deps).then(
-        () => report(undefined),
-        async (error: unknown) => report(await explainFailure(error, draft)),
-      );
-    const timer = setTimeout(() => void check(), debounceMs);
-    return () => {
-      isActive = false;
-      clearTimeout(timer);
-    };
-    // oxlint-disable-next-line react/exhaustive-deps -- only these parts of the draft affect its packages
-  }, [runtime, code, files, deps]);
-  return hasPackages ? error : undefined;
-}
+export const pythonOf = (draft: Draft): string => `${codeOf(draft)}\n${draft.reduce}`;
