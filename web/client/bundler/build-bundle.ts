@@ -8,7 +8,7 @@ import { AssetCollector } from './asset-collector.ts';
 import { assignedGlobalsPlugin } from './assigned-globals.ts';
 import { footerOf } from './bundle-footer.ts';
 import { globalShimsFor, parsesUrls } from './global-shims.ts';
-import { host } from './host.ts';
+import { host, setHost, type BundlerHost } from './host.ts';
 import { ImportTracker } from './import-tracker.ts';
 import { filesToPreload, jobFilesModule } from './job-files.ts';
 import { refusalOf } from './load-refusal.ts';
@@ -60,7 +60,16 @@ const mib = (bytes: number) => (bytes / 2 ** 20).toFixed(1);
  * Gives nothing if the module can be sent as it is.
  * @throws LullError 'bad-input'
  */
-export async function buildBundle(
+export type Builder = typeof buildBundle;
+
+export const builderOn =
+  (chosen: BundlerHost): Builder =>
+  (entry, text, options) => {
+    setHost(chosen);
+    return buildBundle(entry, text, options);
+  };
+
+async function buildBundle(
   entry: string,
   text: string,
   options: BundleOptions & Pick<BundlerSettings, 'build'> & { readonly mustChange: boolean },

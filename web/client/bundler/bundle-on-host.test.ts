@@ -169,6 +169,60 @@ describe.each(engines)('on $name', (engine) => {
     expect(mapStack(place)).toBe(place);
   });
 
+  test('classes keep their names, and no comment is sent', async () => {
+    await write(
+      'point.ts',
+      `export class Point { /* secret
+        */ static of = () => new Point(/* secret */); }
+      export class Named extends Point { static name() { return Named; } }`,
+    );
+    const text = `import { Named, Point } from './point.ts';
+      export default () => [Point.of().constructor.name, // secret
+        typeof Named.name];`;
+    const { code } = await sent('names.mjs', text);
+    expect(code).not.toContain('secret');
+    expect((await defaultOf(code))(0)).toEqual(['Point', 'function']);
+  });
+
+  test('a package may compute a path that it never imports, and tests for Node in vain', async () => {
+    await write(
+      'node_modules/dated/index.js',
+      `'use strict'
+      const shadowed = ((process) => typeof process)(1), all = { Buffer };
+      module.exports = (name) => name ? require('./locale/' + name) && import(\`./\${name}.js\`)
+        : [typeof process, shadowed, typeof all.Buffer, typeof global.Buffer, process.env.NODE_ENV];`,
+    );
+    const run = await defaultOf((await sent('dated.mjs', "export { default } from 'dated';")).code);
+    expect(run('')).toEqual(['undefined', 'number', 'function', 'function', 'production']);
+  });
+
+  test.each([
+    ['conditions', { exports: { node: './no.js', require: './no.js', worker: './yes.js' } }],
+    ['patterns/yes', { exports: { './*': './*.js' } }],
+    ['fields', { main: 'no.js', module: 'yes' }],
+    ['replaced', { main: 'no.js', browser: { './no.js': './yes.js' } }],
+    ['aliased', { main: 'alias.js', browser: { other: './yes.js', net: false } }],
+    [
+      'private',
+      { main: 'private.js', imports: { '#it': { node: './no.js', default: './yes.js' } } },
+    ],
+    ['folder', { main: 'lib' }],
+  ])("a package's manifest chooses its file: %s", async (source, manifest) => {
+    const [name] = source.split('/');
+    const files = {
+      'package.json': JSON.stringify({ name, ...manifest }),
+      'yes.js': 'module.exports = () => true;',
+      'no.js': 'module.exports = () => false;',
+      'alias.js': "require('net'); module.exports = require('other');",
+      'private.js': "module.exports = require('#it');",
+      'lib/index.js': "module.exports = require('../yes');",
+    };
+    for (const [path, text] of Object.entries(files))
+      await write(`node_modules/${name}/${path}`, text);
+    const { code } = await sent('chosen.mjs', `export { default } from '${source}';`);
+    expect((await defaultOf(code))(0)).toBe(true);
+  });
+
   test('a package whose build for browsers needs a page gets its other one', async () => {
     await write('node_modules/dual/package.json', '{ "main": "any.js", "browser": "page.js" }');
     await write('node_modules/dual/any.js', 'module.exports = () => 1;');

@@ -1,10 +1,10 @@
 // Bundles a job's module with all its imports, because the sandbox has no file system or network to
 // load them from.
 import { withTaskAt } from '../../data/text/code/task-passing.ts';
+import { checkModule } from '../api/check-module.ts';
 import { badInput, LullError } from '../sdk/errors.ts';
-import type { BuiltBundle, BundleOptions } from './build-bundle.ts';
+import type { Builder, BuiltBundle, BundleOptions } from './build-bundle.ts';
 import { mayNeedPolyfills } from './global-shims.ts';
-import { setHost, type BundlerHost } from './host.ts';
 
 export interface Bundle extends Omit<BuiltBundle, 'calledText' | 'ownCode'> {
   /**
@@ -20,15 +20,12 @@ export interface Bundle extends Omit<BuiltBundle, 'calledText' | 'ownCode'> {
  * @throws LullError 'bad-input' for an import that cannot be resolved, or cannot work in the sandbox
  */
 export async function bundleOnHost(
-  loadHost: () => Promise<BundlerHost>,
+  loadBuilder: () => Promise<Builder>,
   file: string,
   text: string,
   options: BundleOptions,
 ): Promise<Bundle> {
-  const [{ calledText, ownCode, ...bundle }, { checkModule }] = await Promise.all([
-    bundleOf(loadHost, file, text, options),
-    import('../api/check-module.ts'),
-  ]);
+  const { calledText, ownCode, ...bundle } = await bundleOf(loadBuilder, file, text, options);
   const { exportName, spreadsItems = false } = options;
   const jobCode = () => {
     const role = spreadsItems ? 'call' : 'item';
@@ -44,7 +41,7 @@ export async function bundleOnHost(
 }
 
 async function bundleOf(
-  loadHost: () => Promise<BundlerHost>,
+  loadBuilder: () => Promise<Builder>,
   file: string,
   text: string,
   options: BundleOptions,
@@ -62,9 +59,8 @@ async function bundleOf(
     /\.([cm]?ts|[jt]sx)$/.test(file);
   if (!mustChange && !/\b(import|from|require)\b/.test(text) && !mayNeedPolyfills(text))
     return plain;
-  // Loaded lazily, because most modules import nothing.
-  const [{ buildBundle }, host] = await Promise.all([import('./build-bundle.ts'), loadHost()]);
-  setHost(host);
+  // It is loaded this late, because most modules import nothing.
+  const buildBundle = await loadBuilder();
   const build = (kind: 'browser' | 'portable') =>
     buildBundle(file, text, { ...options, mustChange, build: kind });
   try {

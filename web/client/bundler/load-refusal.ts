@@ -14,7 +14,8 @@ export function refusalOf(
 ): string | undefined {
   if (imports.isRefusal(message)) return message;
   const subject = imports.describeImporter(files[0]);
-  const [, global] = /^(\w+) is not defined$/.exec(message) ?? [];
+  // Safari has the second wording.
+  const [global] = /^\w+(?= is not defined$)|(?<=^Can't find variable: )\w+$/.exec(message) ?? [];
   if (global !== undefined && !existsOnDonors(global))
     return `${subject} uses "${global}" while loading, but jobs run in a Web Worker with no DOM, file system or network. ${useAnother}`;
   const [refusal] =

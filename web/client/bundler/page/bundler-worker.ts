@@ -1,4 +1,5 @@
 // The bundler's Worker. It reads the code of packages as text, and never runs any of it.
+// Only data may be imported lazily: Safari runs this file again if a chunk imports from it.
 import { expose, type Remote } from 'comlink';
 import { build, initialize } from 'esbuild-wasm/esm/browser.js';
 // oxlint-disable-next-line import/default -- Vite gives it one

@@ -1,18 +1,20 @@
-// Edits a module for three things in which esbuild differs from rolldown. It has no `inject` that
-// resolves from each module, it has no `define` for `typeof`, and it searches the disk for the
-// matches of a computed import.
+// Edits what goes into esbuild and what comes out, so that a bundle behaves as rolldown's does.
 import type { Program } from 'acorn';
 import { freeReferencesOf } from '../assigned-globals.ts';
 import type { EngineRun } from '../host.ts';
 import { applyEdits, nameOf, nodesOf, parse, replace, stringOf } from '../syntax.ts';
 import type { AnyNode, Edit } from '../syntax.ts';
+import { parseSource } from './parse-source.ts';
 
 type Globals = Pick<EngineRun, 'define' | 'inject'>;
 
 const mayImportPattern = /\b(?:import|require)\s*\(\s*(?:`\.[^`]*\$\{|["'`]\.[^\n"'`]*["'`]\s*\+)/;
 const quote = (text: string) => JSON.stringify(text);
 
-/** `file` picks the syntax. No line moves. */
+/**
+ * esbuild has no `inject` that resolves from each module, and no `define` for `typeof`. It also
+ * searches the disk for the matches of a computed import. `file` picks the syntax. No line moves.
+ */
 export function editForEsbuild(code: string, file: string, globals: Globals): string {
   const names = Object.keys(globals.inject).map((name) => name.replaceAll(/[$.]/g, '\\$&'));
   const mayInject = new RegExp(`\\b(?:${names.join('|')})\\b`).test(code);
@@ -92,3 +94,29 @@ function patternEdits(program: Program): Edit[] {
     ];
   });
 }
+
+/** esbuild keeps the comments inside expressions and classes, where donors would read them. */
+export function withoutComments(code: string, extension: string): string {
+  const edits = parseSource(code, extension).comments.flatMap(({ start, end }) => {
+    const comment = code.slice(start, end);
+    if (/^\/[/*]!|@(?:license|preserve)\b|^\/\*\s*[@#]__\w+__\s*\*\/$/.test(comment)) return [];
+    // The last line keeps its length, so that no column moves.
+    const lines = comment.split('\n');
+    const spaces = ' '.repeat(lines.at(-1)!.length);
+    return [
+      { start, end: end - spaces.length, text: '' },
+      { start: end - spaces.length, end, text: spaces },
+    ];
+  });
+  return applyEdits(code, edits);
+}
+
+const renamedClass = /^ *(?:var )?([\w$]+) = class (_\1\d*)(?: extends [\w$.]+)? \{$/gm;
+
+/** esbuild renames a class `A` that mentions itself to `_A`, which `constructor.name` would show. */
+export const withClassNames = (bundle: string): string =>
+  bundle.replaceAll(
+    renamedClass,
+    (line, name: string, renamed: string) =>
+      `${line} static { if (this.name === '${renamed}') globalThis.Object.defineProperty(this, 'name', { value: '${name}' }); }`,
+  );

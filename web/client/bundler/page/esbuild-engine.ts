@@ -5,9 +5,10 @@ import { bytesToHex, utf8ToBytes } from '@noble/hashes/utils.js';
 import type * as esbuild from 'esbuild-wasm';
 import { basename, relative } from 'pathe';
 import { EngineError, type Chunk, type EngineRun } from '../host.ts';
+import { isInNodeModules } from '../packages.ts';
 import type { Plugin, PluginContext, Resolution, ResolveOptions } from '../plugin.ts';
 import type { SourceMap } from '../source-map.ts';
-import { editForEsbuild } from './esbuild-edits.ts';
+import { editForEsbuild, withClassNames, withoutComments } from './esbuild-edits.ts';
 import type { MemoryFiles } from './memory-files.ts';
 import { emptyModule, type ModuleResolver } from './module-resolver.ts';
 
@@ -62,7 +63,7 @@ export class EsbuildEngine {
     const textOf = (ending: string) => outputFiles!.find(({ path }) => path.endsWith(ending))!.text;
     const { sources, mappings } = JSON.parse(textOf('.map')) as SourceMap;
     return {
-      code: textOf('.js'),
+      code: withClassNames(textOf('.js')),
       exports: Object.values(metafile!.outputs).flatMap(({ exports }) => exports),
       map: { sources: sources.map((source) => this.#withNames(source, run)), mappings },
     };
@@ -126,6 +127,7 @@ export class EsbuildEngine {
       code = (await plugin.transform?.call(contextOf(plugin), code, id))?.code ?? code;
     const loader = Object.hasOwn(loaders, moduleType) ? loaders[moduleType]! : 'js';
     if (loader === 'json' || loader === 'text') return { contents: code, loader };
+    if (this.files.isFile(id) && !isInNodeModules(id)) code = withoutComments(code, `.${loader}`);
     if (this.#edited.get(id)?.[0] !== code)
       this.#edited.set(id, [code, editForEsbuild(code, `module.${loader}`, run)]);
     return { contents: this.#edited.get(id)![1], loader };

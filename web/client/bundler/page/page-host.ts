@@ -15,7 +15,7 @@ export function pageHost(build: Build, files: MemoryFiles, installer: NpmInstall
   const engine = new EsbuildEngine(build, files, resolver);
   return {
     bundle: (run) => engine.bundle(run),
-    parse: parseSource,
+    parse: (code, extension) => parseSource(code, extension).program,
     isClassicScript,
     files: {
       read: async (file) => files.read(file),

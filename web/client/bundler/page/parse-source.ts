@@ -1,42 +1,49 @@
 // The parser of the page's host. Acorn is the faster one, and Babel's also reads TypeScript and JSX.
 import { parse as parseWithBabel, type ParserPlugin } from '@babel/parser';
-import { parse, type Options, type Program } from 'acorn';
+import { parse, type Comment, type Options, type Program } from 'acorn';
 
 const lenient = { allowReturnOutsideFunction: true, ranges: true } as const;
 const script: Options = { ecmaVersion: 'latest', sourceType: 'script' };
 
-function parseAs(sourceType: 'module' | 'script', code: string, extension: string): Program {
+interface Parsed {
+  readonly program: Program;
+  readonly comments: readonly { readonly start: number; readonly end: number }[];
+}
+
+function parseAs(sourceType: 'module' | 'script', code: string, extension: string): Parsed {
   const plugins: ParserPlugin[] = [
     ...(extension.includes('ts') ? (['typescript', 'decorators'] as const) : []),
     ...(extension.endsWith('x') ? (['jsx'] as const) : []),
   ];
-  if (plugins.length === 0) return parse(code, { ...script, ...lenient, sourceType });
+  if (plugins.length === 0) {
+    const comments: Comment[] = [];
+    const program = parse(code, { ...script, ...lenient, sourceType, onComment: comments });
+    return { program, comments };
+  }
   return parseWithBabel(code, {
     ...lenient,
     sourceType,
     attachComment: false,
     errorRecovery: true,
     plugins: [['estree', { classFeatures: true }], ...plugins],
-  }).program as unknown as Program;
+  }) as unknown as Parsed;
 }
 
 /** Several plugins in a row read the same module, which may be megabytes long. */
-let last: { code: string; extension: string; program: WeakRef<Program> } | undefined;
+let last: { code: string; extension: string; parsed: Parsed } | undefined;
 
 /** Gives an empty program after a syntax error, which the engine then reports. */
-export function parseSource(code: string, extension: string): Program {
-  const known = last?.code === code && last.extension === extension && last.program.deref();
-  if (known) return known;
+export function parseSource(code: string, extension: string): Parsed {
+  if (last?.code === code && last.extension === extension) return last.parsed;
   for (const sourceType of ['module', 'script'] as const) {
     try {
-      const program = parseAs(sourceType, code, extension);
-      last = { code, extension, program: new WeakRef(program) };
-      return program;
+      last = { code, extension, parsed: parseAs(sourceType, code, extension) };
+      return last.parsed;
     } catch {
       // CommonJS need not be valid in strict mode.
     }
   }
-  return parse('', { ...script, ...lenient });
+  return parseAs('script', '', '.js');
 }
 
 /** The page's security policy forbids `new Function`, so this only parses. */

@@ -1,12 +1,14 @@
 // Bundles the scripts of a page, one at a time, and keeps the packages of the last ones.
 import { basename, join, relative } from 'pathe';
 import { NpmInstaller, type InstalledPackage } from '../../../data/packages/npm-installer.ts';
+import { builderOn } from '../build-bundle.ts';
 import { bundleOnHost } from '../bundle-on-host.ts';
 import type { Assets } from '../trial.ts';
 import type { Build } from './esbuild-engine.ts';
 import { MemoryFiles } from './memory-files.ts';
 import { scriptFolder } from './package-folders.ts';
 import { pageHost } from './page-host.ts';
+import { trialInSandbox } from './sandbox-trial.ts';
 import type { BundleControls, NpmRegistry, Script, ScriptBundle } from './script-bundle.ts';
 
 /** The packages that the last bundle has not used are kept only while all have fewer bytes. */
@@ -40,9 +42,10 @@ export class ScriptBundler {
       );
     try {
       const host = pageHost(this.build, files, installer);
-      const bundle = await bundleOnHost(async () => host, entry, text, {
+      const bundle = await bundleOnHost(async () => builderOn(host), entry, text, {
         shared: shared && mapValues(shared, ({ size }) => size),
-        trialLoad: (code, assets) => trialLoad(code, asFiles(assets)),
+        trialLoad: (code, assets) =>
+          trialInSandbox(code, (tried) => trialLoad(tried, asFiles(assets))),
       });
       const fromTop = (source: string) =>
         source.includes('lull:') ? source : relative(scriptFolder, join(entry, '..', source));

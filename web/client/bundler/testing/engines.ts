@@ -6,6 +6,7 @@ import { normalize } from 'pathe';
 import type { NpmInstaller } from '../../../data/packages/npm-installer.ts';
 import { bundleModule, readersOf, type BundledModule } from '../../node/bundler/bundle-module.ts';
 import { trialLoad } from '../../node/bundler/trial-load.ts';
+import { builderOn } from '../build-bundle.ts';
 import { bundleOnHost } from '../bundle-on-host.ts';
 import { MemoryFiles } from '../page/memory-files.ts';
 import { scriptFolder } from '../page/package-folders.ts';
@@ -53,11 +54,16 @@ const esbuild: Engine = {
     const sizes = Object.entries(shared ?? {}).map(
       ([path, data]) => [path, Buffer.byteLength(data)] as const,
     );
-    const { map, ...bundle } = await bundleOnHost(async () => host, file, files.readText(file), {
-      shared: shared && Object.fromEntries(sizes),
-      programArguments: process.argv.slice(2),
-      trialLoad: (code, assets) => trialLoad(code, readersOf(shared ?? {}, asFiles(assets))),
-    });
+    const { map, ...bundle } = await bundleOnHost(
+      async () => builderOn(host),
+      file,
+      files.readText(file),
+      {
+        shared: shared && Object.fromEntries(sizes),
+        programArguments: process.argv.slice(2),
+        trialLoad: (code, assets) => trialLoad(code, readersOf(shared ?? {}, asFiles(assets))),
+      },
+    );
     return {
       ...bundle,
       assets: asFiles(bundle.assets),

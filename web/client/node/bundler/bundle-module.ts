@@ -2,8 +2,8 @@
 import { readFile, realpath, stat } from 'node:fs/promises';
 import { basename } from 'node:path';
 import type { JobSpec, SharedData } from '../../api/types.ts';
-import type { BundleOptions } from '../../bundler/build-bundle.ts';
-import { bundleOnHost, type Bundle } from '../../bundler/bundle-on-host.ts';
+import type { Builder, BundleOptions } from '../../bundler/build-bundle.ts';
+import type { Bundle } from '../../bundler/bundle-on-host.ts';
 import type { Assets } from '../../bundler/trial.ts';
 import { mapStack } from '../../bundler/source-map.ts';
 import { trialLoad, type FileReader } from './trial-load.ts';
@@ -30,10 +30,11 @@ export async function bundleModule(
   text: string,
   { shared, programArguments = process.argv.slice(2), ...options }: ModuleOptions = {},
 ): Promise<BundledModule> {
-  const loadHost = async () => (await import('./node-host.ts')).nodeHost;
+  // Its parser would slow down the start of every command.
+  const { bundleOnHost } = await import('../../bundler/bundle-on-host.ts');
   // A pipe has no real path.
   const entry = await realpath(file).catch(() => file);
-  const { code, assets, jobCode, map } = await bundleOnHost(loadHost, entry, text, {
+  const { code, assets, jobCode, map } = await bundleOnHost(loadBuilder, entry, text, {
     ...options,
     programArguments,
     shared:
@@ -44,6 +45,14 @@ export async function bundleModule(
   const inOwnText = (stack: string) =>
     stack.replaceAll(/\bcode(?=:\d+:\d+)/g, () => basename(file));
   return { code, assets, jobCode, mapStack: map ? (stack) => mapStack(stack, map) : inOwnText };
+}
+
+async function loadBuilder(): Promise<Builder> {
+  const [{ builderOn }, { nodeHost }] = await Promise.all([
+    import('../../bundler/build-bundle.ts'),
+    import('./node-host.ts'),
+  ]);
+  return builderOn(nodeHost);
 }
 
 const sizeOf = (data: SharedData): number =>
