@@ -54,6 +54,11 @@ export function openLocalSandbox(
     epochMs: platform.clock.wall(),
     ...program.semantics,
   };
-  const read = withProgress(createSharedFileReader(sources, objectOf), shared, onProgress);
+  const read = withProgress(
+    platform.clock,
+    createSharedFileReader(sources, objectOf),
+    shared,
+    onProgress,
+  );
   return platform.sandbox.open(job, { event, read });
 }

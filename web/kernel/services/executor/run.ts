@@ -423,7 +423,10 @@ export class Run {
   #showingReads(loadable: LoadableJob): LoadableJob {
     const show = (loading: Loading | undefined) =>
       this.#showLoading(this.#next === this.request.ranges[0]![0] ? loading : undefined);
-    return { ...loadable, read: withProgress(loadable.read, loadable.job.shared ?? [], show) };
+    return {
+      ...loadable,
+      read: withProgress(this.deps.clock, loadable.read, loadable.job.shared ?? [], show),
+    };
   }
 
   #showLoading(loading: Loading | undefined): void {

@@ -1,7 +1,8 @@
 import { expect, test } from 'vitest';
 import { objectId } from '../../lib/ids.ts';
 import { FaultError } from '../../lib/outcome.ts';
-import { createSharedFileReader } from './shared-file-reader.ts';
+import { VirtualClock } from '../../testing/virtual-clock.ts';
+import { createSharedFileReader, withProgress } from './shared-file-reader.ts';
 
 const object = objectId('a'.repeat(64));
 const segments = [Uint8Array.of(0, 1, 2), Uint8Array.of(3, 4, 5), Uint8Array.of(6)];
@@ -32,6 +33,29 @@ test('fetches only the segments that hold the range', async () => {
     ok: true,
     value: [Uint8Array.of(8, 7)],
   });
+});
+
+test('reports progress between the reads of a file, until they stop or it is whole', async () => {
+  const [clock, MiB] = [new VirtualClock(), 2 ** 20];
+  let doneBytes: number | undefined;
+  const local = createSharedFileReader([new Uint8Array(2 * MiB)], () => expect.unreachable());
+  const read = withProgress(
+    clock,
+    local,
+    [{ bytes: 2 * MiB }],
+    (now) => (doneBytes = now?.doneBytes),
+  );
+  const afterReading = async (from: number) => {
+    await read({ file: 0, from, end: from + MiB });
+    return doneBytes;
+  };
+  expect(await afterReading(0)).toBe(MiB);
+  await clock.advance(1_000);
+  expect([doneBytes, await afterReading(0), await afterReading(MiB)]).toEqual([
+    undefined,
+    undefined,
+    undefined,
+  ]);
 });
 
 test('returns a fault for an unavailable file instead of throwing', async () => {

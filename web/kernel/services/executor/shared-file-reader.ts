@@ -3,7 +3,8 @@ import type { ObjectId } from '../../lib/ids.ts';
 import type { Loading } from '../../lib/jobs/activity.ts';
 import { FirstReads } from '../../lib/jobs/first-reads.ts';
 import { failure, FaultError, success, type Outcome } from '../../lib/outcome.ts';
-import type { SandboxHost } from '../../platform.ts';
+import type { Clock, SandboxHost } from '../../platform.ts';
+import { Timer } from '../../runtime/timer.ts';
 
 /**
  * A stored file. Its bytes are shared between readers and must not be modified. Both methods reject
@@ -38,11 +39,15 @@ export const createSharedFileReader =
     }
   };
 
+/** Most of a local read is spent in the sandbox, between its requests. */
+const readGapMsMax = 1_000;
+
 /**
- * Reports how much has arrived of the files that the code has begun to read, and undefined whenever
- * it waits for no new bytes.
+ * Reports how much has arrived of the files that the code has begun to read, and undefined once it
+ * has them all, or has stopped reading.
  */
 export function withProgress(
+  clock: Clock,
   read: NonNullable<SandboxHost['read']>,
   files: readonly { readonly bytes: number }[],
   onProgress: (loading: Loading | undefined) => void,
@@ -50,11 +55,13 @@ export function withProgress(
   const firstReads = new FirstReads();
   const begun = new Set<number>();
   let [pending, readBytes, totalBytes] = [0, 0, 0];
+  const gap = new Timer(clock, () => onProgress(undefined));
   const report = () => {
     const doneBytes = Math.min(readBytes, totalBytes);
-    onProgress(
-      pending > 0 ? { what: 'files', doneBytes, totalBytes, bytesPerSecond: 0 } : undefined,
-    );
+    gap.cancel();
+    if (pending === 0 && doneBytes === totalBytes) return onProgress(undefined);
+    if (pending === 0) gap.restart(readGapMsMax);
+    return onProgress({ what: 'files', doneBytes, totalBytes, bytesPerSecond: 0 });
   };
   return async (range) => {
     const newBytes = Math.min(firstReads.add(range), range.end - range.from);
