@@ -17,6 +17,7 @@ import { coldStart } from './cold-start.ts';
 import { dask } from './dask.ts';
 import { defaultDonor } from './default-donor.ts';
 import { foreign } from './competing-load.ts';
+import { formImports } from './form-imports.ts';
 import { frames } from './frame-latency.ts';
 import { idle } from './idle-cost.ts';
 import { languages } from './languages.ts';
@@ -56,6 +57,7 @@ const figures = [
   'million',
   'table',
   'pages',
+  'imports',
   'foreign',
   'donor',
   'frames',
@@ -132,6 +134,7 @@ try {
   await measure('million', () => million(server));
   await measure('table', () => resultsTable(server));
   await measure('pages', () => pages(server));
+  await measure('imports', formImports);
   await measure('foreign', () => foreign(server));
   await measure('donor', async () => defaultDonor(server.url, (await open()).page));
   await measure('frames', () => frames(server));

@@ -15,6 +15,8 @@ export class SiteLine {
   bytesPerSecond = Infinity;
   /** The first response for each file of an engine breaks off after this share of it. */
   breaksAt = Infinity;
+  /** The bytes of all responses' bodies, as they were sent. */
+  carriedBytes = 0;
   /** The bytes of engine files that the line has carried. `engineSizes` has their sizes by path. */
   engineBytes = 0;
   readonly engineSizes = new Map<string, number>();
@@ -62,6 +64,7 @@ export class SiteLine {
         Math.max(this.#freeAt, now - catchUpMs) + (1_000 * piece.length) / this.bytesPerSecond;
       if (this.#freeAt > now) await sleep(this.#freeAt - now);
       to.write(piece);
+      this.carriedBytes += piece.length;
       if (isEngine) this.engineBytes += piece.length;
     }
     to.end();
