@@ -126,7 +126,8 @@ export class NpmInstaller {
 
   /**
    * Optional dependencies are mostly native, and undeclared names could be anybody's package. So
-   * both are used only if the script, or a package above the importer, provides them.
+   * both are used only if the script, or a package above the importer, provides them. An
+   * undeclared name may also come from a package that the importer uses, as npm's flat folders allow.
    */
   async #dependency(
     importer: InstalledPackage,
@@ -142,7 +143,14 @@ export class NpmInstaller {
     if (locked !== undefined && own?.isNew !== true) return this.#install(locked);
     const provider = isShared ? this.#providerOf(importer, key) : undefined;
     if (provider !== undefined) return this.#ofPackage(provider, key);
-    if (own !== undefined || declared === undefined || declared.isOptional) return own?.installed;
+    if (own !== undefined || declared?.isOptional) return own?.installed;
+    if (declared === undefined) {
+      const used = this.#edges.filter((edge) => edge.importer === importer.id);
+      const below = used
+        .map(({ id }) => this.#installed.get(id)!)
+        .find((one) => requires(one, key));
+      return below && this.#ofPackage(below, key);
+    }
     try {
       return await this.#install(await this.#choose(wanted));
     } catch (error) {
@@ -155,8 +163,7 @@ export class NpmInstaller {
   #providerOf(importer: InstalledPackage, key: string): InstalledPackage | undefined {
     const parent = this.#parents.get(importer.id);
     if (parent === undefined) return undefined;
-    const declared = parent.dependencies.get(key);
-    const provides = declared ? !declared.isPeer && !declared.isOptional : parent.name === key;
+    const provides = parent.dependencies.has(key) ? requires(parent, key) : parent.name === key;
     return provides ? parent : this.#providerOf(parent, key);
   }
 
@@ -243,6 +250,11 @@ export class NpmInstaller {
         `${id} would make the unpacked packages exceed ${unpackedBytesMax / 2 ** 20} MiB`,
       );
   }
+}
+
+function requires({ dependencies }: InstalledPackage, key: string): boolean {
+  const declared = dependencies.get(key);
+  return declared !== undefined && !declared.isPeer && !declared.isOptional;
 }
 
 const tooMuch = (cause: string): PackageError =>

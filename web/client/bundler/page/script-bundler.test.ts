@@ -62,6 +62,15 @@ test('only what is imported is installed, and each importer gets its own version
   expect(usedFiles).toEqual(['job.ts', 'lib/half.ts']);
 });
 
+test('a package may import what its dependency declares, as transformers.js does', async () => {
+  const code = "import '@math/scale'; export { default } from 'unit';";
+  const { bundle } = await setUp(
+    npmPackage('lax@1.0.0', code, { dependencies: { '@math/scale': '1' } }),
+  );
+  const bundled = await bundle("import unit from 'lax'; export default () => unit;");
+  expect((await load(bundled.code)).default()).toBe(1);
+});
+
 test('a lock gives the same code after a release, and kept packages need no registry', async () => {
   const { mock, bundle } = await setUp();
   const text = "import unit from 'unit'; export default () => unit;";
