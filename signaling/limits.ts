@@ -169,7 +169,7 @@ export const defaultServerLimits: ServerLimits = {
   networksMax: 1_024,
   groupsPerNetworkMax: 4_096,
   storesRememberedMax: 100_000,
-  siteBytesMax: 64 * 1024 * 1024,
+  siteBytesMax: 128 * 1024 * 1024,
   packageBytesMax: 256 * 2 ** 20,
   packageStallMs: 30_000,
   packageWaitMs: 20_000,

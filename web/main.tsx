@@ -37,6 +37,7 @@ import type { Storage } from './kernel/platform.ts';
 import { resourcesContract } from './kernel/protocol/contracts/resources.ts';
 import { createLull } from './client/sdk/lull.ts';
 import { applyAnswer } from './startup/apply-answer.ts';
+import { lazyBundler } from './startup/lazy-bundler.ts';
 import { profileSettings } from './startup/profile-settings.ts';
 import { PageKernel } from './client/sdk/host/page-kernel.ts';
 import { isContribution } from './client/sdk/host/taking-part.ts';
@@ -128,6 +129,7 @@ async function run(): Promise<void> {
       const { pythonPackages } = await import('./client/sdk/runtimes/python-packages.ts');
       return pythonPackages(code, wheels, shared, { ...sources, request });
     },
+    bundler: lazyBundler(request),
     tunnelOrigin: async () => {
       const loaded = await loadSite();
       return loaded.ok ? loaded.value.tunnelOrigin : null;

@@ -1,7 +1,8 @@
-// The New job page: the editor's completions, input generators and drafts.
+// The New job page: the editor's completions, input generators, drafts and packages.
 import { mkdir, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Page } from '@playwright/test';
+import { startMockRegistry, type MockRegistry } from '../../../signaling/testing/mock-registry.ts';
 import { expect, test } from '../../harness/cluster.ts';
 import { goTo } from '../../harness/navigation.ts';
 import { donate } from '../../harness/profile.ts';
@@ -250,23 +251,82 @@ test('a draft outlives its tab with its files, and is submitted once despite nav
   await expect(draftsOf(later)).toHaveCount(1);
 });
 
-test('a dropped folder adds its files with their paths', async ({ cluster }, { outputDir }) => {
-  const folder = join(outputDir, 'inputs');
-  await mkdir(join(folder, 'deep'), { recursive: true });
-  await writeFile(join(folder, 'deep', 'rates.bin'), 'abc');
-  const { page } = await cluster.join('/jobs/new');
-  const card = page.locator('.code-card');
-  await card.scrollIntoViewIfNeeded();
-  const { x, y } = (await card.boundingBox())!;
-  // Only a drag from outside the page carries folders.
-  const session = await page.context().newCDPSession(page);
-  const data = { items: [], files: [folder], dragOperationsMask: 1 };
-  for (const type of ['dragEnter', 'dragOver', 'drop'] as const)
-    await session.send('Input.dispatchDragEvent', {
-      type,
-      x: x + 30,
-      y: Math.max(y, 100) + 30,
-      data,
-    });
-  await expect(page.locator('.file-list')).toContainText('deep/rates.bin');
+const testWithRegistry = test.extend<{ registry: MockRegistry }>({
+  // oxlint-disable-next-line no-empty-pattern -- Playwright reads a fixture's needs from this pattern
+  registry: async ({}, use) => {
+    const npm = Object.entries({
+      loud: 'exports.shout = (text) => text.toUpperCase();',
+      paged: 'document.title;',
+    }).map(([name, text]) => ({ name, version: '1.2.3', files: { 'index.js': text } }));
+    const registry = await startMockRegistry({ npm });
+    await use(registry);
+    await registry.close();
+  },
+  serverEnv: ({ registry }, use) => use(registry.env),
 });
+
+const importingCode = `import { shout } from 'loud';
+import { readFileSync } from 'node:fs';
+export default (word: string) => {
+  if (word === 'bad') throw new RangeError(word);
+  return shout(word + readFileSync('inputs/deep/rates.bin', 'utf8'));
+};`;
+
+testWithRegistry(
+  'a job reads a dropped folder, and imports a package',
+  async ({ cluster, registry }, { outputDir }) => {
+    const folder = join(outputDir, 'inputs');
+    await mkdir(join(folder, 'deep'), { recursive: true });
+    await writeFile(join(folder, 'deep', 'rates.bin'), 'abc');
+    const { page } = await cluster.join('/jobs/new');
+    const card = page.locator('.code-card');
+    await card.scrollIntoViewIfNeeded();
+    const { x, y } = (await card.boundingBox())!;
+    // Only a drag from outside the page carries folders.
+    const session = await page.context().newCDPSession(page);
+    const data = { items: [], files: [folder], dragOperationsMask: 1 };
+    for (const type of ['dragEnter', 'dragOver', 'drop'] as const)
+      await session.send('Input.dispatchDragEvent', {
+        type,
+        x: x + 30,
+        y: Math.max(y, 100) + 30,
+        data,
+      });
+    await expect(page.locator('.file-list')).toContainText('deep/rates.bin');
+
+    const code = page.getByLabel('Code', { exact: true });
+    const trial = page.getByLabel('Trial run');
+    const tryCode = async (text: string) => {
+      await code.press('ControlOrMeta+a');
+      await page.keyboard.insertText(text);
+      await page.getByRole('button', { name: /^Try/ }).click();
+    };
+    await expect(code).toHaveAttribute('contenteditable', 'true');
+    await page.getByLabel('Name', { exact: true }).fill('Loud');
+    await page.getByLabel('Input', { exact: true }).fill('a\nbad');
+    await tryCode(`import 'paged';\n${importingCode}`.replace("'loud'", "'node:util'"));
+    await expect(trial).toContainText(
+      'job.ts imports "paged", which uses "document" while loading',
+    );
+    registry.fail('loud', 'wrong-hash');
+    await tryCode(importingCode);
+    await expect(trial).toContainText(/loud.*hash/);
+    registry.fail('loud', undefined);
+    await tryCode(importingCode);
+    const place = 'job.ts:4:29';
+    for (const text of ['AABC', place]) await expect(trial).toContainText(text);
+    await expect(page.getByRole('list', { name: 'Packages' })).toHaveText('loud 1.2.3');
+    await expect(page.locator('.cm-lintRange')).toHaveCount(0);
+
+    const donor = await cluster.donor({ headless: false });
+    await page.getByRole('button', { name: 'Submit job' }).click();
+    await expect(page.getByLabel('Failed items')).toContainText(place);
+    await expect(page.getByRole('table', { name: 'Results' })).toContainText('AABC');
+    await donor.page.getByRole('button', { name: 'View Loud' }).click();
+    const view = donor.page.getByRole('dialog');
+    await expect(view).toContainText(/Lull has not confirmed that.*loud 1\.2\.3/);
+    await expect(view.getByLabel('Code', { exact: true })).toHaveText(importingCode);
+    await view.getByRole('button', { name: 'Show the JavaScript that runs' }).click();
+    await expect(view.getByLabel('Code', { exact: true })).toContainText('text.toUpperCase()');
+  },
+);

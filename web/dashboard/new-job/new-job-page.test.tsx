@@ -195,6 +195,9 @@ test('code that cannot be parsed is refused with its line and column, in each fi
   await page.click('Submit job');
   for (const place of ['Line 2, column 29', 'Line 1, column 30', 'Line 1, column 17'])
     await page.shows(`${place}: Unexpected token`);
+  await page.fill('Comparison', "export { default } from 'equal';");
+  await page.click('Submit job');
+  await page.shows('A comparison cannot import.');
   await page.toggle('Python');
   await page.write('Code', 'def run(item)\n    return item');
   await page.click('Submit job');
@@ -315,41 +318,6 @@ test('a trial runs the reduce step over its results', async () => {
   await page.write('Reduce step', 'export default (all) => all.sum();');
   await page.click('Try again');
   await page.shows('The reduce step failed. TypeError');
-});
-
-test('opened modules stay files that can be edited, are linked to run, and are cloned', async () => {
-  const net = await TestNetwork.open('modules', { groups: 0 });
-  const tab = await net.join('tab', true, { sandbox: evaluatingSandbox(net.clock) });
-  const page = openPage(net, tab, '/jobs/new');
-  draftStore.change(emptyDraft);
-  const main = "import { mark } from './mark';\nexport default (word: string) => word + mark;\n";
-  const edited = "export const mark: string = '?';";
-  await page.fill('Input', 'a');
-  await page.chooseFiles(
-    'Code, a program or a saved job',
-    new File(["export const mark = '!';"], 'mark.ts'),
-    new File([main], 'main.ts'),
-  );
-  await page.click('mark.ts', 'tab');
-  await page.shows('main.ts can import');
-  await page.write('Code', 'export const mark = ;');
-  await page.click('main.ts', 'tab');
-  await page.click('Submit job');
-  await page.shows('mark.ts cannot be read as TypeScript. Line 1, column 21');
-  await page.write('Code', edited);
-  await page.click('Try on three items here');
-  await page.part('region', 'Trial run').shows('a?');
-
-  const { id } = await submit(page);
-  expect(await net.settle(tab.lull.job(id)!.values())).toEqual(['a?']);
-  await page.expand('Code and arguments');
-  await page.shows(edited);
-  await openPage(net, tab, `/jobs/new?from=${id}`).shows('Cloned from main');
-  expect(draftStore.current().draft).toMatchObject({
-    code: { js: main },
-    entryPath: 'main.ts',
-    modules: [{ path: 'mark.ts', text: edited }],
-  });
 });
 
 test('a saved job that is dropped on the code is opened, and other JSON is shared', async () => {

@@ -14,6 +14,8 @@ import { CodeCard } from './form/code-card.tsx';
 import { compileDraft } from './draft/compile-draft.ts';
 import { forTrial, isPristine, specOf, type Draft } from './draft/draft.ts';
 import { draftStore, useDraft } from './draft/draft-store.ts';
+import { bundleDraft } from './packages/bundle-draft.ts';
+import { programOptionsOf } from './packages/program-options.ts';
 import { resolveDraftFiles } from './submit/resolve-files.ts';
 import { InputField } from './input/input-field.tsx';
 import { DraftActions } from './form/draft-actions.tsx';
@@ -99,6 +101,8 @@ function DraftForm({
   };
   const submit = async (event: FormEvent) => {
     event.preventDefault();
+    const { key } = draftStore.current();
+    let submitted = draft;
     const checked = await check();
     // A second click may have come while the compiler was loading.
     if (!checked.ok || submissions.isBusy()) return;
@@ -113,11 +117,15 @@ function DraftForm({
       },
       specOf(checked.draft, checked, Date.now() - snapshots.getState().clockAheadMs),
       checked.inputs,
-      () => resolveDraftFiles(draft, deps),
+      async (signal) => {
+        const bundled = await bundleDraft(key, draft, deps, { signal });
+        submitted = bundled.draft;
+        return programOptionsOf(bundled, await resolveDraftFiles(draft, deps));
+      },
       draft,
     );
     if (job === null) return;
-    const isDone = draftStore.submitted(draft);
+    const isDone = draftStore.submitted(submitted);
     // Do not navigate if the user has left the page or started another draft.
     if (isDone && location.pathname === newJobPath) navigate(`/jobs/${job.id}`);
     if (isDone) submissions.dismiss();

@@ -3,6 +3,7 @@ import { createContext, useContext, useEffect, useState } from 'react';
 import { useStore } from 'zustand';
 import type { JobSelection, JobSummary } from '../../kernel/protocol/contracts/ledger.ts';
 import type { pythonPackages } from '../../client/sdk/runtimes/python-packages.ts';
+import type { BundleScript } from '../../client/bundler/page/script-bundle.ts';
 import type { Lull } from '../../client/api/types.ts';
 import type { summarizeTable } from '../../data/text/table/summary.ts';
 import type { ObjectSource } from '../sources/object-source.ts';
@@ -54,6 +55,8 @@ export interface DashboardDeps {
   readonly trials: TrialSource;
   /** What a Python script needs, and what is missing. */
   readonly packages: typeof pythonPackages;
+  /** Bundles JavaScript with its imports, in a Worker. */
+  readonly bundler: BundleScript;
   /** In a Worker. */
   readonly summarizeTable: typeof summarizeTable;
   readonly network: NetworkSource;

@@ -21,6 +21,7 @@ import {
 } from '../../kernel/protocol/sandbox/clock-and-seed-semantics.ts';
 import type { Bus } from '../../kernel/service.ts';
 import type { FunctionRole } from '../../client/api/check-module.ts';
+import type { ModuleLoadError } from '../../client/bundler/trial.ts';
 import type { JobSpec } from '../../client/api/types.ts';
 import { unwrap } from '../../kernel/lib/outcome.ts';
 import type { SharedFile } from '../../kernel/protocol/jobs/job-manifest.ts';
@@ -60,6 +61,8 @@ export interface TrialProgram extends Pick<
   readonly runtime: Runtime;
   readonly code: string;
   readonly files: readonly TrialFile[];
+  /** The bundler has checked and completed the code, because only it can tell packages apart. */
+  readonly isChecked?: boolean;
 }
 
 /** Gets how much of the shared files has been read, and undefined while nothing is being read. */
@@ -76,6 +79,12 @@ export interface TrialSource {
     signal: AbortSignal,
     onProgress?: OnProgress,
   ): Promise<TrialResult>;
+  /** Loads a module without calling it. Resolves to what it has thrown, if that can be told. */
+  load(
+    code: string,
+    files: readonly TrialFile[],
+    signal: AbortSignal,
+  ): Promise<ModuleLoadError | undefined>;
   /** Runs the program's code as a reduce step. Rejects with a user-facing message if it fails. */
   reduce(
     program: TrialProgram,
@@ -151,7 +160,7 @@ async function asSubmitted(code: string, role: FunctionRole): Promise<string> {
 
 /** A trial stores nothing, so local files are sent with the request: they are added to `buffers`. */
 async function ownProgramOf(
-  { runtime, code, files }: TrialProgram,
+  { runtime, code, files, isChecked }: TrialProgram,
   role: FunctionRole,
   buffers: Uint8Array[],
   signal: AbortSignal,
@@ -180,7 +189,7 @@ async function ownProgramOf(
     shared.push({ role: use, path, bytes, from: source });
   }
   return {
-    code: runtime === 'js' ? await asSubmitted(code, role) : code,
+    code: runtime === 'js' && !isChecked ? await asSubmitted(code, role) : code,
     runtime,
     ...(shared.length > 0 && { shared }),
   };
@@ -265,6 +274,26 @@ export const trialSource = (bus: () => Bus): TrialSource => ({
         return { index, tookMs, error, encoded, value: encoded ? decodeValue(encoded) : undefined };
       }),
     };
+  },
+  async load(code, files, signal) {
+    const buffers: Uint8Array[] = [];
+    // An evaluation calls the module's function unless the load fails, so its last line throws.
+    const end = randomId();
+    const stopped = `${code}\nthrow '${end}';`;
+    const program = { runtime: 'js', code: stopped, files, isChecked: true } as const;
+    const request = {
+      ...(await ownProgramOf(program, 'item', buffers, signal)),
+      semantics: trialSemantics(semanticsOf, program, []),
+      values: [],
+      itemMs: evaluationMsMax,
+    };
+    const reply = await stoppable(bus(), signal, (id) =>
+      executorClient.evaluate(bus(), { ...request, id }, { buffers, timeoutMs: runTimeoutMs }),
+    );
+    const { loadError, loadStack: stack = '' } = reply.ok ? reply.value.body : {};
+    if (loadError === undefined || loadError.includes(end)) return undefined;
+    const [name = '', ...message] = loadError.split(': ');
+    return { name, message: message.join(': '), stack };
   },
   async reduce(program, args, items, signal) {
     const buffers = [pack(items.flatMap(({ encoded }) => (encoded ? [encoded] : [])))];

@@ -81,6 +81,7 @@ export function openPage(
     profile: publicProfile(tab),
     durable: { state: () => 'kept', subscribe: noChanges, ask: () => Promise.resolve() },
     packages: needsBrowser,
+    bundler: needsBrowser,
     openOperator: needsBrowser,
     chooseRelayOnly: () => undefined,
     takePart: () => undefined,

@@ -1,6 +1,6 @@
 // Implements the commands that act on one job: submits it, streams its input and results, and
 // handles interruption.
-import { markSourceChecked } from '../../client/sdk/functions/preflight.ts';
+import { markSourceChecked } from '../../client/api/checked-source.ts';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { descriptorOf } from '../../client/api/runtimes.ts';
 import { hasEnded } from '../../kernel/lib/jobs/terminal-states.ts';

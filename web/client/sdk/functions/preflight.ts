@@ -1,5 +1,6 @@
 // Checks functions before they are sent. It runs on the caller's side, where the user sees the
 // console.
+import { isSourceChecked } from '../../api/checked-source.ts';
 import { codeBytesMax } from '../../../kernel/limits.ts';
 import { withTaskAt } from '../../../data/text/code/task-passing.ts';
 import { badInput, LullError } from '../errors.ts';
@@ -10,13 +11,6 @@ import type { ModuleBundle, ModuleBundler, ModuleFile } from './module-file.ts';
 import { warnOnConsole, type Notifier } from '../lib/notifier.ts';
 
 export type OuterNames = (fn: object) => readonly string[];
-
-let checkedSource: string | undefined;
-
-/** Skips the check of code whose caller has bundled it, and has checked it while it was loaded. */
-export function markSourceChecked(code: string): void {
-  checkedSource = code;
-}
 
 export class Preflight {
   readonly #warned = new Set<string>();
@@ -75,7 +69,7 @@ export class Preflight {
     const { code, reduce, compare, runtime = 'js', transient } = spec;
     // Each job gets its own warnings. Those of a wrapped function were given with its calls.
     if (!transient) this.#warned.clear();
-    const isChecked = runtime !== 'js' || code === checkedSource;
+    const isChecked = runtime !== 'js' || isSourceChecked(code);
     return {
       code: fn
         ? await this.link(code as string, [fn], 'item')

@@ -2,6 +2,7 @@ import { useEffect, useReducer, useRef, useState } from 'react';
 import type { Job, Overview } from '../../../client/api/types.ts';
 import { describeCall } from '../../../data/text/describe-call.ts';
 import { isJobOfCalls } from '../calls.ts';
+import { useStackMapper } from '../use-stack-mapper.ts';
 import { useCommand, useJobSummary } from '../../shell/deps.ts';
 import { Notice } from '../../shell/shell.tsx';
 import { count, plural, formatInline } from '../../../data/text/format.ts';
@@ -32,6 +33,7 @@ export function FailuresCard({
   const found = useFailed(job, failedRanges(overview.spans, examinedMax));
   const { run, busy, error } = useCommand();
   const isCalls = isJobOfCalls(useJobSummary(job.id));
+  const mapStack = useStackMapper(job, failed > 0);
   if (failed === 0) return null;
   const groups = failureGroups(found);
   const noun = isCalls ? 'call' : 'item';
@@ -62,7 +64,7 @@ export function FailuresCard({
         {groups.slice(0, 20).map((group) => (
           <Group
             key={group.key}
-            group={group}
+            group={{ ...group, details: mapStack(group.details) }}
             noun={noun}
             isOpen={isCalls && group === groups[0]}
             busy={busy}

@@ -6,6 +6,7 @@ import { useLoaded } from '../../shell/use-loaded.ts';
 import { count, duration, formatMultiline } from '../../../data/text/format.ts';
 import { errorText, resultFilesOf, resultSummaryOf } from '../../../data/text/program-output.ts';
 import { itemField } from '../../../data/text/csv/input-fields.ts';
+import { useStackMapper } from '../use-stack-mapper.ts';
 import { ImageValue } from './image-value.tsx';
 import { resultRowOf, type ResultRow, type ShortRow } from './result-row.ts';
 
@@ -50,6 +51,7 @@ export function ItemDetail({
       : { row: resultRowOf(result, input), isWhole: true };
   }, [job, index, short]);
   const { row, isWhole = true } = useLoaded(read).value ?? {};
+  const mapStack = useStackMapper(job, row !== undefined && 'error' in row.result);
   const section = useRef<HTMLElement>(null);
   useEffect(() => section.current?.focus(), []);
   return (
@@ -87,7 +89,7 @@ export function ItemDetail({
               <h4 className="h2">{'error' in row.result ? 'Error' : 'Result'}</h4>
               <pre tabIndex={0}>
                 {'error' in row.result
-                  ? errorText(row.result.error).slice(0, 8_000)
+                  ? mapStack(errorText(row.result.error).slice(0, 8_000))
                   : formatMultiline(resultSummaryOf(row.result.value))}
               </pre>
             </div>

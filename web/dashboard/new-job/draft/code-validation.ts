@@ -5,10 +5,12 @@ import { codeBytesMax } from '../../../kernel/limits.ts';
 
 const tooLong = `The code exceeds ${codeBytesMax / 2 ** 20} MiB. Move large data into a shared file.`;
 
+/** Parsing more at each edit would freeze the page. Longer code is a library or a bundle. */
+export const parsedCharsMax = 200_000;
+
 const withoutComments = (code: string) => code.replace(/\/\*[\s\S]*?\*\/|^\s*\/\/.*$/gm, '');
 
-/** Checks a job's entry module, which may have imports because they are linked later. */
-export function entryError(code: string, shape: string): string | null {
+export function moduleError(code: string, shape: string): string | null {
   if (code.trim() === '') return `There is no code. Write an ES module: export default ${shape}`;
   if (code.length > codeBytesMax) return tooLong;
   // In a bundle, "/*" within a string can seem to comment out the export.
@@ -17,20 +19,8 @@ export function entryError(code: string, shape: string): string | null {
   return null;
 }
 
-export function moduleError(code: string, shape: string): string | null {
-  const error = entryError(code, shape);
-  if (error !== null) return error;
-  const bare = withoutComments(code);
-  if (
-    /^\s*import\b(?!\s*[.(]|\s+type\s*\{)/m.test(bare) &&
-    /\bfrom\s*['"]|^\s*import\s*['"]/m.test(bare)
-  )
-    return 'The code imports other modules, but the sandbox has no network. Open all your files here together, or use npx lull map job.mjs in a terminal to bundle npm packages.';
-  return null;
-}
-
 export const hasDefaultExport = (code: string): boolean =>
-  /\bexport\s+default\b|\bexport\s*\{[^}]*\bas\s+default\b/.test(code);
+  /\bexport\s+default\b|\bexport\s*\{[^}]*\bdefault\s*[,}]/.test(code);
 
 /** The language that the code is evidently written in; null if that is unclear. */
 export function evidentLanguageOf(code: string): 'js' | 'python' | null {

@@ -1,11 +1,10 @@
 // Turns the code of a draft, as it was written, into the code that is tried and submitted.
 import { descriptorOf, takesSource, type Runtime } from '../../../client/api/runtimes.ts';
-import { compileModule, compileModules } from '../../../data/text/code/lazy-compiler.ts';
+import { compileModule, needsBundling } from '../../../data/text/code/lazy-compiler.ts';
 import { checkingOptions } from './checking-draft.ts';
-import { entryError, evidentLanguageOf } from './code-validation.ts';
+import { evidentLanguageOf } from './code-validation.ts';
 import {
   codeOf,
-  modulesOf,
   validateDraft,
   type Draft,
   type DraftValidation,
@@ -15,13 +14,19 @@ import { runtimeForms } from './runtime-forms.ts';
 
 export type CompiledDraft = DraftValidation & { readonly draft: Draft };
 
-/** Validates the draft with its modules compiled. `draft` in the result has the compiled code. */
+/**
+ * Validates the draft with its modules compiled. `draft` in the result has the compiled code, whose
+ * imports are not bundled yet.
+ */
 export async function compileDraft(written: Draft): Promise<CompiledDraft> {
   const errors: FieldError[] = [];
   const compile = async (field: string, runtime: Runtime, source: string) => {
     if (runtime !== 'js') return source;
     try {
-      return await (field === 'Code' ? compileCode(written) : compileModule(source));
+      const compiled = await compileModule(source);
+      if (field === 'Comparison' && (await needsBundling(compiled)))
+        throw new Error('A comparison cannot import. Write all of it here.');
+      return compiled;
     } catch (error) {
       errors.push({ field, message: (error as Error).message });
       return source;
@@ -50,11 +55,4 @@ function withLikelyCause(error: FieldError, draft: Draft): FieldError {
   if (language === null || language === draft.runtime) return error;
   const { choice } = runtimeForms[language];
   return { ...error, message: `This code looks like ${choice}. Choose that as the runtime.` };
-}
-
-async function compileCode(draft: Draft): Promise<string> {
-  if (draft.modules.length === 0) return compileModule(draft.code.js);
-  const error = entryError(draft.code.js, '(item, task) => result');
-  if (error !== null) throw new Error(error);
-  return compileModules(modulesOf(draft));
 }

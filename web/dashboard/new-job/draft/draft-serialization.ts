@@ -2,6 +2,7 @@
 // included.
 import * as v from 'valibot';
 import { layerSpecsSchema } from '../../../client/api/layer-spec.ts';
+import { emptyLock, lockSchema } from '../../../data/packages/npm-lock.ts';
 import { base64Of } from '../../../data/values/base64.ts';
 import { concatBytes } from '../../../kernel/lib/bytes/bytes.ts';
 import { defaultRuntime, runtimes } from '../../../kernel/lib/jobs/runtimes.ts';
@@ -33,6 +34,8 @@ const draftSchema = v.strictObject({
   ),
   modules: v.optional(v.array(v.strictObject({ path: text(1_000), text: code })), []),
   entryPath: v.optional(text(1_000), ''),
+  lock: v.optional(lockSchema, emptyLock),
+  reduceLock: v.optional(lockSchema, emptyLock),
   files: v.optional(v.array(fileSchema), []),
   pythonVersions: v.optional(v.record(text(214), text(200)), {}),
   reduce: v.optional(code, ''),
@@ -61,7 +64,7 @@ export function draftToText(draft: Draft): string {
       key === '' ? args === '' : args.includes(key),
     ),
   );
-  const unusedModules = runtime === 'js' ? {} : { modules: [], entryPath: '' };
+  const unusedModules = runtime === 'js' ? {} : { modules: [], entryPath: '', lock: emptyLock };
   const pythonVersions = runtime === 'python' ? draft.pythonVersions : {};
   const edited = Object.entries({ ...draft, storedArgs, pythonVersions, ...unusedModules }).filter(
     ([key, value]) =>

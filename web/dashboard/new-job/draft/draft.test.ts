@@ -106,13 +106,14 @@ describe('draft validation', () => {
     ['', /There is no code/],
     ['const run = (x) => x;', /exports no default function/],
     ['// export default nothing\nconst a = 1;', /exports no default function/],
-    ["import _ from 'lodash';\nexport default (x) => _.chunk(x);", /imports other modules/],
   ])('rejects the code %j', (code, description) =>
     expect(message({ code: js(code) })[0]).toMatch(description),
   );
 
   it.each([
     'export default (x) => x',
+    "import _ from 'lodash';\nexport default (x) => _.chunk(x);",
+    "export { default } from './run.js';",
     'const f = (x) => x;\nexport { f as default };',
     'export default async function* run() {}',
     'var f = () => "text/*";\nexport {\n  f as default\n};\n/*! Licence */',

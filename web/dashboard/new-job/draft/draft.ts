@@ -5,6 +5,7 @@ import { defaultRuntime, runtimes, type Runtime } from '../../../kernel/lib/jobs
 import type { JobSpec } from '../../../client/api/types.ts';
 import { jobOptions } from '../../../client/api/job-spec.ts';
 import { valueError } from '../../../client/api/option.ts';
+import { emptyLock, type Lock } from '../../../data/packages/npm-lock.ts';
 import type { ModuleFile } from '../../../data/text/code/attached-source.ts';
 import type { StoredValues } from '../../../data/text/json/editable-json.ts';
 import { commandError } from '../../../data/values/wasi/command-line-check.ts';
@@ -41,6 +42,9 @@ export interface Draft extends InputDraft, OptionDraft {
   readonly modules: readonly ModuleFile[];
   /** The path of the JavaScript code among `modules`; '' if it was typed here. */
   readonly entryPath: string;
+  /** The versions of the npm packages that the code and the reduce step were last bundled with. */
+  readonly lock: Lock;
+  readonly reduceLock: Lock;
   /** Includes the files of the other runtimes. */
   readonly files: readonly DraftFile[];
   /** The versions that were chosen for the packages that the Python code names. */
@@ -76,6 +80,8 @@ export const emptyDraft: Draft = {
   code: byRuntime((runtime) => runtimeForms[runtime].template),
   modules: [],
   entryPath: '',
+  lock: emptyLock,
+  reduceLock: emptyLock,
   files: [],
   pythonVersions: {},
   args: '',
@@ -117,10 +123,12 @@ export type DraftValidation =
   | { readonly ok: false; readonly errors: readonly FieldError[] };
 
 export const codeOf = ({ code, runtime }: Draft): string => code[runtime];
-/** The JavaScript code as files, its entry point first. Typed code gets a name. */
-export const modulesOf = ({ code, entryPath, modules }: Draft): ModuleFile[] => [
-  { path: entryPath || 'job.ts', text: code.js },
-  ...modules,
+/** Typed code gets a name. */
+export const entryPathOf = ({ entryPath }: Draft): string => entryPath || 'job.ts';
+/** The JavaScript code as files, its entry point first. */
+export const modulesOf = (draft: Draft): [ModuleFile, ...ModuleFile[]] => [
+  { path: entryPathOf(draft), text: draft.code.js },
+  ...draft.modules,
 ];
 /** The files that the selected runtime uses. */
 export const activeFilesOf = ({ files, runtime }: Draft): DraftFile[] =>

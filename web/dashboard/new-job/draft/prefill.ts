@@ -1,7 +1,9 @@
 // Builds a draft from a sample, or from an earlier job.
 import type { Job } from '../../../client/api/types.ts';
 import { fromManifest } from '../../../client/api/from-manifest.ts';
-import { writtenModulesOf, writtenSourceOf } from '../../../data/text/code/lazy-compiler.ts';
+import { emptyLock } from '../../../data/packages/npm-lock.ts';
+import { bundleSourceOf, type BundleSource } from '../../../data/text/code/bundle-source.ts';
+import { writtenSourceOf } from '../../../data/text/code/lazy-compiler.ts';
 import { unknownInput } from '../../../data/text/csv/missing-result.ts';
 import { hasPlaceholders, toEditable } from '../../../data/text/json/editable-json.ts';
 import { linesOf } from '../../../data/text/split-lines.ts';
@@ -115,7 +117,13 @@ export async function draftOfJob(
   const kept = { ...rest, ...(!(logsFileUse && layers?.length === 1) && { layers }) };
   const { json, stored } = toEditable(decodeForPython(summary.manifest.args) ?? null);
   const args = json === 'null' ? '' : json;
-  const [entry, ...modules] = await writtenModulesOf(code);
+  const [source, reduceSource] = [await sourceOf(code), await sourceOf(reduce ?? '')];
+  const [entry] = source.files;
+  const [reduceEntry, ...reduceModules] = reduceSource.files;
+  // The reduce step may import code that was not bundled itself, and so has lost its path.
+  const entryPath = entry.path || reduceModules.find(({ text }) => text === entry.text)?.path || '';
+  const byPath = new Map([...source.files.slice(1), ...reduceModules].map((m) => [m.path, m]));
+  byPath.delete(entryPath);
   const checking = checkingOf({ redundancy, wrongMax, compare });
   const draft: Draft = {
     ...emptyDraft,
@@ -127,9 +135,11 @@ export async function draftOfJob(
     purposeLink: purpose?.link ?? '',
     runtime,
     code: { ...emptyDraft.code, [runtime]: entry.text },
-    entryPath: entry.path,
-    modules,
-    reduce: await writtenSourceOf(reduce ?? ''),
+    entryPath,
+    modules: [...byPath.values()],
+    lock: source.lock,
+    reduce: reduceEntry.text,
+    reduceLock: reduceSource.lock,
     args,
     storedArgs: { ...stored, [args]: hexOf(summary.manifest.args) },
     open: job.open && !failed,
@@ -144,16 +154,29 @@ export async function draftOfJob(
       message:
         'The code and arguments were copied. The input and files were deleted when the job was cancelled, so choose them again.',
     };
-  const files = shared.map(({ object, role, ...file }): DraftFile => ({
-    ...file,
-    role: role === 'stoppable' ? 'program' : role,
-    from: object,
-  }));
+  // Bundling adds these files again.
+  const assets = new Set(source.assets);
+  const files = shared
+    .filter(({ path }) => !assets.has(path))
+    .map(({ object, role, ...file }): DraftFile => ({
+      ...file,
+      role: role === 'stoppable' ? 'program' : role,
+      from: object,
+    }));
   const earlier = textInput(failed ? 'failed' : 'job', job.id);
   const editable = failed ? undefined : await editableInput(job, input);
   const text = { ...(editable ?? earlier).text, [earlier.kind]: job.id };
   return { draft: { ...draft, ...(editable ?? earlier), text, files }, message: '' };
 }
+
+/** A bundle's source need not be confirmed, because the clone runs what the form shows. */
+const sourceOf = async (code: string): Promise<BundleSource> =>
+  bundleSourceOf(code) ?? {
+    files: [{ path: '', text: await writtenSourceOf(code) }],
+    mappings: '',
+    lock: emptyLock,
+    assets: [],
+  };
 
 /** Undefined unless the form can hold the input exactly. */
 async function editableInput(job: Job, input: JobInput): Promise<InputDraft | undefined> {

@@ -15,14 +15,7 @@ interface RuntimeForm {
   readonly awaitsTask: boolean;
 }
 
-export type CodeLanguage =
-  | 'js'
-  | 'entry'
-  | 'reduce'
-  | 'python'
-  | 'pythonReduce'
-  | 'module'
-  | 'json';
+export type CodeLanguage = 'js' | 'reduce' | 'python' | 'pythonReduce' | 'module' | 'json';
 
 interface Editor {
   readonly language: CodeLanguage;
@@ -71,7 +64,7 @@ export const editors: Readonly<
   js: {
     code: {
       language: 'js',
-      hint: 'The default export is called once per item. Types are optional, and not checked.',
+      hint: 'The default export is called once per item. It may import npm packages by name. Types are optional, and not checked.',
       check: (code) => moduleError(code, '(item, task) => result'),
     },
     reduce: {

@@ -13,7 +13,7 @@ import { EditorState, Transaction } from '@codemirror/state';
 import { drawSelection, EditorView, keymap, lineNumbers } from '@codemirror/view';
 import { tags } from '@lezer/highlight';
 import { useEffect, useRef, useState } from 'react';
-import { entryError } from '../draft/code-validation.ts';
+import { parsedCharsMax } from '../draft/code-validation.ts';
 import type { CodeLanguage } from '../draft/runtime-forms.ts';
 import { javascriptLanguage, moduleLanguage } from './javascript-support.ts';
 import { tabKey } from './editor-keys.ts';
@@ -127,7 +127,6 @@ const followCursor = EditorView.updateListener.of(({ transactions, view }) => {
 
 const languages = {
   js: javascriptLanguage('(item, task) => result'),
-  entry: javascriptLanguage('(item, task) => result', 'item', entryError),
   reduce: javascriptLanguage('(values, task) => value', 'reduce'),
   python: pythonLanguage('run'),
   pythonReduce: pythonLanguage('reduce'),
@@ -170,6 +169,10 @@ export function CodeEditor({
     const root = element.shadowRoot ?? element.attachShadow({ mode: 'open', delegatesFocus: true });
     const support = languages[language];
     const check = (checked: EditorView) => {
+      if (checked.state.doc.length > parsedCharsMax) {
+        onWarnings([]);
+        return [];
+      }
       onWarnings(support.warnings?.(checked) ?? []);
       return support.check(checked);
     };

@@ -14,7 +14,7 @@ import {
 import { CodeError } from '../../../data/text/code/code-error.ts';
 import { toJavaScript } from '../../../data/text/code/compile-module.ts';
 import { ParsedModule } from '../../../data/text/code/parsed-module.ts';
-import { moduleError } from '../draft/code-validation.ts';
+import { moduleError, parsedCharsMax } from '../draft/code-validation.ts';
 import type { CodeDiagnostic } from './diagnostics.ts';
 import { completionsFrom } from './editor-keys.ts';
 import {
@@ -62,8 +62,9 @@ function analyse(doc: Text, code: string) {
   };
 }
 
-/** Undefined while the code has a syntax error. */
+/** Undefined while the code has a syntax error, or is too long. */
 function analysisOf(doc: Text) {
+  if (doc.length > parsedCharsMax) return undefined;
   const code = compile(doc);
   return code instanceof CodeError ? undefined : analyse(doc, code);
 }
@@ -82,27 +83,23 @@ export function completeTask(context: CompletionContext) {
 const completeGlobals = scopeCompletionSource(sandboxScope());
 
 /** Reports syntax errors and misused names. */
-export function checkModule(doc: Text, shape: string, errorOf = moduleError): CodeDiagnostic[] {
+export function checkModule(doc: Text, shape: string): CodeDiagnostic[] {
   const code = compile(doc);
   if (code instanceof CodeError) return [diagnosticOf(code, doc)];
   const { remarks } = analyse(doc, code);
-  const message = code.trim() === '' ? null : errorOf(code, shape);
+  const message = code.trim() === '' ? null : moduleError(code, shape);
   if (message === null) return remarks;
   return [{ from: 0, to: doc.line(1).to, severity: 'error', message }, ...remarks];
 }
 
 /** `shape`: the signature that the module must export, for error messages. */
-export const javascriptLanguage = (
-  shape: string,
-  role: FunctionRole = 'item',
-  errorOf = moduleError,
-): EditorLanguage => ({
+export const javascriptLanguage = (shape: string, role: FunctionRole = 'item'): EditorLanguage => ({
   extensions: [
     javascript({ typescript: true }),
     completionsFrom(completeTask, localCompletionSource, completeGlobals),
     memberHelp((state, at) => analysisOf(state.doc)?.memberAt(at)),
   ],
-  check: ({ state }) => checkModule(state.doc, shape, errorOf),
+  check: ({ state }) => checkModule(state.doc, shape),
   warnings({ state }) {
     const code = compile(state.doc);
     return code instanceof CodeError ? [] : checkFunction(code, role).refusals;

@@ -1,9 +1,12 @@
 // The globals that the sandbox has and lacks, for the editor's completion and diagnostics.
+import { hasImports } from '../../../data/text/code/has-imports.ts';
 import type { ParsedModule } from '../../../data/text/code/parsed-module.ts';
 import { allowedGlobals, existsOnDonors } from '../../../data/values/allowed-globals.ts';
 import { spanOf, type CodeDiagnostic } from './diagnostics.ts';
 
 export function globalDiagnostics(module: ParsedModule): CodeDiagnostic[] {
+  // The bundler adds many globals, and knows better which are still missing.
+  const isBundled = hasImports(module);
   return [...module.freeNames.values()].flat().flatMap((use): CodeDiagnostic | [] => {
     const [parent, member] = [module.parentOf(use), module.memberOf(use)];
     if (use.name === 'Date' && member === 'now') {
@@ -12,8 +15,10 @@ export function globalDiagnostics(module: ParsedModule): CodeDiagnostic[] {
       return { ...spanOf(parent!), severity: 'info', message };
     }
     const isFeatureTest = parent?.type === 'UnaryExpression' && parent.operator === 'typeof';
-    if (existsOnDonors(use.name) || isFeatureTest) return [];
-    const message = `${use.name} is not defined in the sandbox, which has no network, page, storage, Workers or Node modules.`;
+    if (existsOnDonors(use.name) || isFeatureTest || isBundled) return [];
+    const message = ['Buffer', 'process'].includes(use.name)
+      ? `Import ${use.name} from 'node:${use.name.toLowerCase()}'.`
+      : `${use.name} is not defined in the sandbox, which has no network, page, storage or Workers.`;
     return { ...spanOf(use), severity: 'warning', message };
   });
 }

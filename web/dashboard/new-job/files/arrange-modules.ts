@@ -1,45 +1,57 @@
 // Decides what opened JavaScript and TypeScript files mean for a draft's code.
 import type { ModuleFile } from '../../../data/text/code/attached-source.ts';
-import { loadLinker } from '../../../data/text/code/lazy-compiler.ts';
-import { hasDefaultExport } from '../draft/code-validation.ts';
-import { modulesOf, type Draft } from '../draft/draft.ts';
+import { hasDefaultExport, parsedCharsMax } from '../draft/code-validation.ts';
+import { emptyDraft, entryPathOf, modulesOf, type Draft } from '../draft/draft.ts';
 
-const isJson = ({ path }: ModuleFile) => /\.json$/i.test(path);
-const stemOf = (path: string) => path.replace(/(?:\/index)?\.\w+$/, '').replace(/^.*\//, '');
+const isJson = ({ path }: Pick<ModuleFile, 'path'>) => /\.json$/i.test(path);
+const stemOf = (path: string) =>
+  path
+    .replace(/(?:\/index)?\.\w+$/, '')
+    .replace(/^.*\//, '')
+    .normalize();
 
-/** Goes by the file's name alone, so that it also works on code that does not link yet. */
+const specifiersIn = ({ text }: ModuleFile) =>
+  [...text.matchAll(/\b(?:from|import|require)\s*\(?['"]([^'"\n]*)/g)].map(([, name]) => name!);
+
+/** Goes by the file's name alone, so that it also works on code that has errors. */
 const seemsToImport = (importer: ModuleFile, { path }: Pick<ModuleFile, 'path'>) =>
   importer.path !== path &&
-  [...importer.text.matchAll(/\b(?:from|import)\s*\(?['"](\.[^'"]*)/g)].some(
-    ([, specifier]) => stemOf(specifier!).normalize() === stemOf(path).normalize(),
-  );
+  specifiersIn(importer).some((name) => name.startsWith('.') && stemOf(name) === stemOf(path));
 
 export const isImportedBy = (draft: Draft, file: Pick<ModuleFile, 'path'>): boolean =>
   draft.runtime === 'js' && modulesOf(draft).some((each) => seemsToImport(each, file));
 
+/** A library may have a default export too, but must not replace the script that needs it. */
+function isLibraryFor(draft: Draft, { path, text }: ModuleFile): boolean {
+  const [script] = modulesOf(draft);
+  if (!hasDefaultExport(text)) return true;
+  if (script.text === emptyDraft.code.js || script.text.length > parsedCharsMax) return false;
+  const packageName = stemOf(path).split('.', 1)[0]!;
+  return text.length > parsedCharsMax || specifiersIn(script).includes(packageName);
+}
+
 /**
- * Returns the draft's files after `opened` have been opened, the entry point first. Files that the
- * present code imports are added to it, or replace their earlier versions. Others replace the code.
- * `problem` says why the files do not link yet, or is ''.
- * @throws Error with a user-facing message if there is not exactly one entry point
+ * Returns the draft's files after `opened` have been opened, the entry point first. Libraries, and
+ * files that the present code imports, are added to it or replace their earlier versions. Others
+ * replace the code. `unused` are those that were added although nothing imports them yet.
+ * @throws Error with a user-facing message if there are several entry points
  */
-export async function arrangeModules(
+export function arrangeModules(
   draft: Draft,
   opened: readonly ModuleFile[],
-): Promise<{ readonly files: readonly ModuleFile[]; readonly problem: string }> {
-  const isKnown = (file: ModuleFile) => isImportedBy(draft, file) || file.path === draft.entryPath;
-  const all = opened.every(isKnown) ? updated(modulesOf(draft), opened) : withEntryFirst(opened);
-  // A JSON file that nothing imports is data.
-  const files = all.filter(
-    (file) => !isJson(file) || all.some((each) => seemsToImport(each, file)),
+): { readonly files: readonly ModuleFile[]; readonly unused: readonly ModuleFile[] } {
+  const others = opened.filter(
+    (file) => !isJson(file) && !isImportedBy(draft, file) && file.path !== entryPathOf(draft),
   );
-  const { usedModules } = await loadLinker();
-  try {
-    usedModules(files);
-    return { files, problem: '' };
-  } catch (error) {
-    return { files, problem: (error as Error).message };
-  }
+  const replacesScript = opened.some(({ path }) => path === entryPathOf(draft));
+  const keepsEntry = others.every((file) => isLibraryFor(draft, file));
+  const all = keepsEntry ? updated(modulesOf(draft), opened) : withEntryFirst(opened);
+  const isImported = (file: ModuleFile) => all.some((each) => seemsToImport(each, file));
+  return {
+    // A JSON file that nothing imports is data.
+    files: all.filter((file) => !isJson(file) || isImported(file)),
+    unused: keepsEntry && !replacesScript ? others.filter((file) => !isImported(file)) : [],
+  };
 }
 
 /** A file that is opened alone has lost its folders. */
@@ -62,7 +74,7 @@ function withEntryFirst(files: readonly ModuleFile[]): ModuleFile[] {
   );
   if (entries.length === 0)
     throw new Error(
-      'None of these modules has a default export. Add: export default function run(item, task) { … }',
+      'Each of these modules is imported by another. Add one that has: export default function run(item, task) { … }',
     );
   if (entries.length > 1)
     throw new Error(

@@ -134,7 +134,6 @@ describe('importing files', () => {
       code: { js: main },
       paths: ['data other.json'],
     });
-    expect(first.message).toContain('main.ts imports ./n.json, which is not among the files');
     const second = await take({ 'f.ts': 'export default 2;\n', 'n.json': '3\n' }, first);
     expect(second.code.js).toBe(main);
     expect(second.modules).toEqual([
@@ -145,7 +144,21 @@ describe('importing files', () => {
   });
 
   it.each([
-    [{ 'a.js': 'export const a = 1;' }, 'None of these modules has a default export'],
+    ['stats.mjs', 'export const mean = 1;\n'],
+    ['mitt.min.js', 'export default 1;\n'],
+    ['large.js', `export default '${'x'.repeat(200_000)}';\n`],
+  ])('adds the library %s beside the script', async (path, text) => {
+    const js = "import mitt from 'mitt';\nexport default () => mitt;";
+    const draft = { ...emptyDraft, code: { ...emptyDraft.code, js } };
+    expect(await take({ [path]: text }, draft)).toMatchObject({
+      name: '',
+      code: { js },
+      modules: [{ path, text }],
+      message: `Added ${path} beside your code, which can import from './${path}'.`,
+    });
+  });
+
+  it.each([
     [{ 'a.js': 'export default 1', 'b.js': 'export default 2' }, 'a.js and b.js both have a'],
     [{ 'fit.R': 'x <- 1', 'a.csv': 'a' }, 'fit.R is an R script, which donors cannot run.'],
     [{ 'sim.cpp': '' }, 'Compile it for WASI'],

@@ -169,18 +169,22 @@ async function codeIn(draft: Draft, picked: readonly PickedFile[]): Promise<Code
     (picked.some(isProgram) && !texts.some(({ text }) => hasDefaultExport(text)))
   )
     return { runtime: null, text: null, name: undefined, used: jsModules, message: '' };
-  const { files, problem } = await arrangeModules(draft, texts);
+  const { files, unused } = arrangeModules(draft, texts);
   const [entry, ...others] = files;
   const used = modules.filter(
     (each) => jsModules.includes(each) || files.some(({ path }) => path === each.path),
   );
+  const paths = few(used.map(({ path }) => path));
   return {
     runtime: 'js',
     text: entry!.text,
     linked: { entryPath: entry!.path, modules: others },
-    name: entry!.path,
+    name: texts.some(({ path }) => path === entry!.path) ? entry!.path : undefined,
     used,
-    message: `Loaded the code from ${few(used.map(({ path }) => path))}. ${problem}`.trim(),
+    message:
+      unused[0] === undefined
+        ? `Loaded the code from ${paths}.`
+        : `Added ${paths} beside your code, which can import from './${unused[0].path}'.`,
   };
 }
 

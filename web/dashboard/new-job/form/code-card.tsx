@@ -6,6 +6,7 @@ import { withFiles, type DraftFile } from '../draft/draft-files.ts';
 import { draftStore } from '../draft/draft-store.ts';
 import { droppedFiles } from '../files/dropped-files.ts';
 import { PythonPackagesField } from '../packages/python-packages-field.tsx';
+import { NpmPackagesField } from '../packages/npm-packages-field.tsx';
 import { ProgramField } from './program-field.tsx';
 import { SourceField } from './source-field.tsx';
 import { SharedFilesField } from '../files/shared-files-field.tsx';
@@ -95,6 +96,7 @@ export function CodeCard({
       {takesOption(runtime, 'packages') && (
         <PythonPackagesField draft={draft} onChange={onChange} />
       )}
+      <NpmPackagesField />
       <SharedFilesField
         runtime={runtime}
         files={used.filter((file) => !isProgram(file))}

@@ -1,6 +1,7 @@
-import { useState, type KeyboardEvent } from 'react';
+import { useState } from 'react';
 import type { SourceRuntime } from '../../../client/api/runtimes.ts';
-import type { Draft } from '../draft/draft.ts';
+import { FileTabs } from '../../components/file-tabs.tsx';
+import { entryPathOf, type Draft } from '../draft/draft.ts';
 import { editors } from '../draft/runtime-forms.ts';
 import { CodeField } from '../editor/code-field.tsx';
 
@@ -16,22 +17,17 @@ export function SourceField({
   error: string | undefined;
   onChange: (part: Partial<Draft>) => void;
 }) {
-  const { code, entryPath } = draft;
+  const { code } = draft;
+  const entryPath = entryPathOf(draft);
   const modules = runtime === 'js' ? draft.modules : [];
   const [chosen, choose] = useState('');
-  const [shownError, setShownError] = useState(error);
-  // A linker's message starts with the file that has the error.
-  if (error !== shownError) {
-    setShownError(error);
-    if (error) choose(modules.find(({ path }) => error.startsWith(`${path} `))?.path ?? '');
-  }
   const module = modules.find(({ path }) => path === chosen);
   const { language, hint } = editors[runtime].code;
   const shown =
     module === undefined
       ? {
           value: code[runtime],
-          language: modules.length > 0 ? ('entry' as const) : language,
+          language,
           hint,
           onChange: (text: string) => onChange({ code: { ...code, [runtime]: text } }),
         }
@@ -54,40 +50,15 @@ export function SourceField({
           onShow={choose}
         />
       )}
-    </CodeField>
-  );
-}
-
-function FileTabs({
-  paths,
-  shown,
-  onShow,
-}: {
-  paths: readonly string[];
-  shown: string;
-  onShow: (path: string) => void;
-}) {
-  const move = (event: KeyboardEvent<HTMLElement>) => {
-    const step = { ArrowRight: 1, ArrowLeft: -1 }[event.key];
-    if (step === undefined) return;
-    const next = (paths.indexOf(shown) + step + paths.length) % paths.length;
-    onShow(paths[next]!);
-    event.currentTarget.querySelectorAll('button')[next]!.focus();
-  };
-  return (
-    <div className="tabs file-tabs" role="tablist" aria-label="Files" onKeyDown={move}>
-      {paths.map((path) => (
+      {module !== undefined && (
         <button
-          key={path}
           type="button"
-          role="tab"
-          aria-selected={path === shown}
-          tabIndex={path === shown ? 0 : -1}
-          onClick={() => onShow(path)}
+          className="link sm remove-module"
+          onClick={() => onChange({ modules: modules.filter((each) => each !== module) })}
         >
-          {path}
+          Remove {module.path}
         </button>
-      ))}
-    </div>
+      )}
+    </CodeField>
   );
 }

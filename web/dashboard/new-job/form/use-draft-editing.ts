@@ -5,7 +5,7 @@ import { publicNetwork } from '../../../kernel/lib/identity/network-key-derivati
 import type { PickedFile } from '../../components/choose-files.tsx';
 import type { Sample } from '../../samples/sample.ts';
 import { userMessageOf, useDeps } from '../../shell/deps.ts';
-import type { Draft, FieldError } from '../draft/draft.ts';
+import { entryPathOf, type Draft, type FieldError } from '../draft/draft.ts';
 import { draftFromFragment } from '../draft/draft-serialization.ts';
 import { draftStore } from '../draft/draft-store.ts';
 import { withEdit } from '../draft/input-draft.ts';
@@ -59,7 +59,7 @@ export function useDraftEditing(key: string) {
       if (saved !== undefined) return await fill(async () => saved);
       const { change: taken, message: text } = await importFiles(draft, files);
       // The editor's undo cannot bring back a tab, so other code opens beside a draft with tabs.
-      if (draft.modules.length > 0 && (taken.entryPath ?? draft.entryPath) !== draft.entryPath)
+      if (draft.modules.length > 0 && entryPathOf({ ...draft, ...taken }) !== entryPathOf(draft))
         return await fill(async () => ({ draft: withEdit(draft, taken), from: text }));
       change(taken);
       if (text !== '') setMessage({ tone: 'tide', message: text });

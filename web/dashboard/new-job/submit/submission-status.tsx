@@ -1,10 +1,12 @@
 import { Link } from '../../shell/router.tsx';
 import { Notice } from '../../shell/shell.tsx';
+import { useBundling } from './bundling-store.ts';
 import { isUnderWay, submissions, useSubmission, type Submission } from './submission-store.ts';
 
 /** The progress of a submission, or how it ended. */
 export function SubmissionStatus({ submission }: { submission: Submission }) {
   const { name, step, cancel } = submission;
+  const reading = useBundling()?.progress ?? 'Reading the input …';
   const dismiss = (
     <button type="button" className="link" onClick={submissions.dismiss}>
       Dismiss
@@ -27,8 +29,8 @@ export function SubmissionStatus({ submission }: { submission: Submission }) {
   return (
     <div className="handover" aria-live="polite">
       <span className="sm">
-        {step.kind === 'reading' ? 'Reading the input …' : step.doing || 'Submitting the job …'}{' '}
-        Keep this tab open.{' '}
+        {step.kind === 'reading' ? reading : step.doing || 'Submitting the job …'} Keep this tab
+        open.{' '}
         <button type="button" className="link" onClick={cancel}>
           Cancel
         </button>

@@ -4,10 +4,8 @@ import { useStore } from 'zustand';
 import { createStore } from 'zustand/vanilla';
 import type { Job, JobSpec, Lull } from '../../../client/api/types.ts';
 import type { Draft } from '../draft/draft.ts';
-import type { DraftFile } from '../draft/draft-files.ts';
 import type { ValidatedInputs } from '../draft/input-draft.ts';
 import { explainFailure } from '../files/explain-failure.ts';
-import { fileOptionsOf } from './resolve-files.ts';
 import { resolveInputs, type InputResolvers } from './resolve-inputs.ts';
 
 export type SubmissionStep =
@@ -51,7 +49,7 @@ export const submissions = {
     resolvers: InputResolvers,
     spec: Omit<JobSpec, 'inputs'>,
     inputs: ValidatedInputs,
-    files: () => Promise<readonly DraftFile[]>,
+    prepare: (signal: AbortSignal) => Promise<Partial<Omit<JobSpec, 'inputs'>>>,
     draft: Draft,
   ): Promise<Job | null> {
     const controller = new AbortController();
@@ -67,11 +65,11 @@ export const submissions = {
       };
       // After a reload, a draft can be back before the kernel is.
       await lull.ready;
-      // Report missing files before uploading anything.
-      const shared = fileOptionsOf(await files());
+      // Report missing files and packages before uploading anything.
+      const whole = { ...spec, ...(await prepare(signal)) };
       const ready = await resolveInputs(resolvers, inputs);
       report({ kind: 'handing-over' });
-      const job = lull.map(spec.code, ready, { ...spec, ...shared, signal });
+      const job = lull.map(whole.code, ready, { ...whole, signal });
       job.subscribe(
         () =>
           job.state === 'uploading' &&

@@ -18,8 +18,12 @@ export function LongItemAdvice({ draft, tried }: { draft: Draft; tried: TrialRes
   useEffect(() => {
     if (!hasLongItems) return;
     void compileDraft(draft)
-      .then((compiled) => usesCheckpoints(draft.runtime, codeOf(compiled.draft)))
-      .then(setSavesState);
+      .then((compiled) => {
+        const imported = draft.runtime === 'js' ? draft.modules.map(({ text }) => text) : [];
+        const texts = [codeOf(compiled.draft), ...imported];
+        return Promise.all(texts.map((text) => usesCheckpoints(draft.runtime, text)));
+      })
+      .then((uses) => setSavesState(uses.includes(true)));
   }, [hasLongItems, draft]);
   const isTransparent = descriptorOf(runtime).checkpoints === 'transparent';
   const isSaved = isTransparent

@@ -5,6 +5,7 @@ import { formatEstimate, formatTransfer, duration, plural } from '../../../data/
 import type { CompiledDraft } from '../draft/compile-draft.ts';
 import type { Draft } from '../draft/draft.ts';
 import { useRoster } from '../../shell/use-roster.ts';
+import { useBundling } from '../submit/bundling-store.ts';
 import { estimateDuration } from './duration-estimate.ts';
 import { LongItemAdvice } from './long-item-advice.tsx';
 import { ReductionOutcome, TrialOutcome } from './trial-outcome.tsx';
@@ -27,6 +28,7 @@ export function TrialBar({
   children: ReactNode;
 }) {
   const { state, isRunning, start, close } = useTrial(onTried);
+  const progress = useBundling()?.progress;
   const run = async () => {
     const checked = await check();
     if (checked.ok) await start(draft, checked);
@@ -39,7 +41,7 @@ export function TrialBar({
             <p className="mute sm">
               {state.loading
                 ? `Reading the shared files: ${formatTransfer(state.loading)} …`
-                : 'Running three items in this tab …'}
+                : (progress ?? 'Running three items in this tab …')}
             </p>
           ) : state.kind === 'failed' ? (
             <Notice tone="coral">{state.message}</Notice>

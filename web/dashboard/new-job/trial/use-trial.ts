@@ -2,14 +2,16 @@
 import { useEffect, useRef, useState } from 'react';
 import { defaultRedundancy } from '../../../client/api/job-spec.ts';
 import { descriptorOf } from '../../../client/api/runtimes.ts';
-import { withModulePlaces } from '../../../data/text/code/module-places.ts';
 import { shownValue } from '../../../data/text/json/python-json.ts';
 import type { Loading } from '../../../kernel/lib/jobs/activity.ts';
 import { useDeps, userMessageOf, type DashboardDeps } from '../../shell/deps.ts';
 import type { TrialResult } from '../../sources/trial-source.ts';
 import type { CompiledDraft } from '../draft/compile-draft.ts';
 import { codeOf, type Draft } from '../draft/draft.ts';
+import { withFiles } from '../draft/draft-files.ts';
+import { draftStore } from '../draft/draft-store.ts';
 import { explainFailure } from '../files/explain-failure.ts';
+import { bundleDraft } from '../packages/bundle-draft.ts';
 import { resolveDraftFiles } from '../submit/resolve-files.ts';
 import { pickEarlierItems, pickResults, pickTrialItems } from './trial-items.ts';
 
@@ -39,13 +41,14 @@ type ValidDraft = Extract<CompiledDraft, { ok: true }>;
 
 /** Yields the trial each time that it has more to show. */
 async function* runTrial(
-  draft: Draft,
+  written: Draft,
   checked: ValidDraft,
   deps: DashboardDeps,
   signal: AbortSignal,
   onProgress: (loading: Loading | undefined) => void,
 ): AsyncGenerator<Trial> {
   const { lull, trials, objects, snapshots } = deps;
+  const { key } = draftStore.current();
   // After a reload, a draft can be back before the kernel is.
   await lull.ready;
   const { inputs, args } = checked;
@@ -60,18 +63,20 @@ async function* runTrial(
             (body) => trials.generate(body, args, signal),
           );
   if (values.length === 0) throw new Error('There is no item to try yet.');
+  const { draft, code: bundle, reduce } = await bundleDraft(key, written, deps, { signal });
   const program = {
     // A checked job has other clocks and random numbers.
     ...(snapshots.getState().hasStrangers && { redundancy: defaultRedundancy(draft) }),
     ...checked.options,
     runtime: draft.runtime,
-    code: codeOf(checked.draft),
-    files: await resolveDraftFiles(draft, deps),
+    code: bundle?.code ?? codeOf(checked.draft),
+    isChecked: bundle !== undefined,
+    files: withFiles(await resolveDraftFiles(draft, deps), bundle?.assets ?? []),
   };
   const tried = await trials.run(program, args, indices, values, signal, onProgress);
   const items = tried.items.map(({ error, ...item }) => ({
     ...item,
-    error: error && { ...error, stack: withModulePlaces(error.stack, program.code) },
+    error: error && { ...error, stack: bundle?.mapStack(error.stack) ?? error.stack },
   }));
   const trial = {
     draft,
@@ -79,15 +84,17 @@ async function* runTrial(
     items: of,
     values: new Map(indices.map((index, i) => [index, shownValue(values[i])])),
   };
-  const { reduce: code } = checked.draft;
+  const code = reduce?.code ?? checked.draft.reduce;
   const isWhole = items.filter(({ error }) => error === null).length === indices.length;
   if (code.trim() === '' || !isWhole) return yield trial;
   yield { ...trial, reduction: { kind: 'running' } };
   const runtime = descriptorOf(draft.runtime).reducesIn;
-  const reduction = await trials.reduce({ ...program, runtime, code }, args, items, signal).then(
-    (value): Reduction => ({ kind: 'value', value }),
-    (error: unknown): Reduction => ({ kind: 'failed', message: userMessageOf(error) }),
-  );
+  const reduction = await trials
+    .reduce({ ...program, runtime, code, isChecked: false }, args, items, signal)
+    .then(
+      (value): Reduction => ({ kind: 'value', value }),
+      (error: unknown): Reduction => ({ kind: 'failed', message: userMessageOf(error) }),
+    );
   yield { ...trial, reduction };
 }
 

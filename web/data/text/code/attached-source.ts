@@ -1,5 +1,5 @@
 // Compiled code carries the files that it was made from in a last line, as an inline source map.
-// Anybody can attach any text, so only lazy-compiler.ts may present it as the code's source.
+// Anybody can attach any text, so only lazy-compiler.ts may confirm it as the code's source.
 import { base64Of } from '../../values/base64.ts';
 
 const prefix = '\n//# sourceMappingURL=data:application/json;charset=utf-8;base64,';
@@ -12,23 +12,21 @@ export interface ModuleFile {
 
 /** Each line maps to itself. */
 export const attachSource = (javascript: string, text: string): string =>
-  attachModules(
-    javascript,
-    [{ path: 'code.ts', text }],
-    `AAAA${';AACA'.repeat(text.split('\n').length - 1)}`,
-  );
+  attachMap(javascript, [{ path: 'code.ts', text }], {
+    mappings: `AAAA${';AACA'.repeat(text.split('\n').length - 1)}`,
+  });
 
-export function attachModules(
+export function attachMap(
   javascript: string,
   files: readonly ModuleFile[],
-  mappings = '',
+  fields: { readonly mappings: string; readonly [extension: `x_${string}`]: unknown },
 ): string {
   const map = {
     version: 3,
     sources: files.map(({ path }) => path),
     sourcesContent: files.map(({ text }) => text),
     names: [],
-    mappings,
+    ...fields,
   };
   return javascript + prefix + base64Of(new TextEncoder().encode(JSON.stringify(map)));
 }
@@ -42,16 +40,13 @@ export function withoutSourceMap(code: string): string {
   return at < 0 || /[^\w+/=]/.test(code.slice(at + prefix.length)) ? code : code.slice(0, at);
 }
 
-/** Returns the files that the code claims as its source. */
-export function attachedModulesOf(code: string): ModuleFile[] {
+/** Returns undefined if the code has no source map that can be read. */
+export function attachedMapOf(code: string): { readonly sourcesContent?: unknown[] } | undefined {
   const base64 = code.slice(withoutSourceMap(code).length + prefix.length);
   try {
     const json = new TextDecoder().decode(Uint8Array.from(atob(base64), (c) => c.charCodeAt(0)));
-    const { sources, sourcesContent } = JSON.parse(json) as Record<string, unknown[]>;
-    return sourcesContent!.flatMap((text, at) =>
-      typeof text === 'string' ? [{ path: String(sources?.[at]), text }] : [],
-    );
+    return JSON.parse(json) as object;
   } catch {
-    return [];
+    return undefined;
   }
 }

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { attachSource, withoutSourceMap } from './attached-source.ts';
 import { toJavaScript } from './compile-module.ts';
-import { compileModule, writtenSourceOf } from './lazy-compiler.ts';
+import { compileModule, needsBundling, writtenSourceOf } from './lazy-compiler.ts';
 
 async function defaultExportOf(source: string): Promise<unknown> {
   const url = `data:text/javascript,${encodeURIComponent(await compileModule(source))}`;
@@ -113,6 +113,18 @@ test.each([
   ['export = 1;', '`export =` is not supported.'],
   ['@sealed class A {}', 'Line 1, column 1: Browsers cannot run this syntax.'],
 ])('%j is refused', (source, message) => expect(() => toJavaScript(source)).toThrow(message));
+
+test.each([
+  ["import { mean } from 'simple-statistics';", true],
+  ["export * from './a.js';", true],
+  ["export default () => import('node:zlib');", true],
+  ["const { PNG } = require('pngjs');", true],
+  ["import type { Task } from 'lull';", false],
+  ['export default { import: Array.from(\'import a from "a"\') };', false],
+  ["export default (require) => require('a');", false],
+])('%j needs the bundler: %s', async (source, needs) =>
+  expect(await needsBundling(await compileModule(source))).toBe(needs),
+);
 
 describe('the attached source', () => {
   const source = '\uFEFFexport default (größe: number) => größe;\r\n';

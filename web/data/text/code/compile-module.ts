@@ -2,6 +2,7 @@
 // pages reach this file through lazy-compiler.ts.
 import { parse } from 'acorn';
 import { CodeError, positionAt } from './code-error.ts';
+import { hasImports } from './has-imports.ts';
 import { ParsedModule } from './parsed-module.ts';
 import { stripTypes } from './typescript/strip-types.ts';
 
@@ -18,6 +19,11 @@ export function toJavaScript(source: string): string {
   if (error !== undefined) throw error;
   return javascript;
 }
+
+/** The pattern saves parsing most modules. */
+export const importsModules = (javascript: string): boolean =>
+  /\b(?:import|from|require)\s*(?:\(\s*)?['"/]/.test(javascript) &&
+  hasImports(new ParsedModule(javascript));
 
 function syntaxErrorIn(code: string): CodeError | undefined {
   try {

@@ -377,6 +377,7 @@ export const executorContract = contract({
           message: text(2_000),
           /** What the code threw, if it could not be loaded. */
           loadError: v.optional(text(2_000)),
+          loadStack: v.optional(text(20_000)),
           data: v.nullable(bufferIndex),
         }),
       ),

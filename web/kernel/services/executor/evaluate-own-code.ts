@@ -25,6 +25,7 @@ export interface EvaluationResult {
   readonly ok: boolean;
   readonly message: string;
   readonly loadError?: string;
+  readonly loadStack?: string;
   readonly data: Uint8Array | null;
 }
 
@@ -90,7 +91,12 @@ export async function evaluate(
           return start?.();
         case 'failed': {
           const loadError = `${event.error.name}: ${event.error.message}`.slice(0, 2_000);
-          return end({ ...failed(`The code cannot be loaded. ${loadError}`), loadError });
+          const loadStack = event.error.stack.slice(0, 20_000);
+          return end({
+            ...failed(`The code cannot be loaded. ${loadError}`),
+            loadError,
+            loadStack,
+          });
         }
         case 'dead':
           return end(
