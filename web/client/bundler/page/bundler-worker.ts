@@ -11,6 +11,13 @@ import { ScriptBundler } from './script-bundler.ts';
 /** The page does these for the Worker, because it has the network's key and the sandbox. */
 export interface PageServices extends NpmRegistry, Pick<BundleControls, 'trialLoad'> {}
 
+// esbuild sends each of its messages after a timeout without a delay, which browsers stretch to 4 ms.
+// A bundle takes thousands of them.
+const delay = setTimeout;
+Reflect.set(globalThis, 'setTimeout', (run: () => void, ms?: number) =>
+  ms === undefined ? queueMicrotask(run) : delay(run, ms),
+);
+
 const bundler = new ScriptBundler(build);
 
 /** An error loses its class on the way from the page. */
