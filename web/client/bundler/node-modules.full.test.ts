@@ -49,6 +49,13 @@ describe.each(engines)('on $name', (engine) => {
     for (const [name, answer] of Object.entries(expected as object))
       expect.soft(Reflect.get(answers as object, name), name).toEqual(answer);
   });
+});
+
+// A page has no variables or arguments, and refusals do not depend on the engine.
+const soakedEngines = engines.filter(({ name }) => name === 'rolldown' || process.env['SOAK']);
+
+describe.each(soakedEngines)('on $name', (engine) => {
+  const bundle = bundleProject.bind(undefined, engine);
 
   test('every refused export fails by its name', async () => {
     const refusals = names.flatMap((module) =>

@@ -76,6 +76,10 @@ export const siteNotices = (): Notice[] => [
     ].join('\n'),
   },
   {
+    title: "Go's runtime and standard library, compiled into esbuild (BSD-3-Clause)",
+    text: 'Copyright 2009 The Go Authors: https://go.dev/LICENSE',
+  },
+  {
     title: "fdlibm, from which the sandbox's Math functions are ported",
     text: [
       'Copyright (C) 1993-2004 by Sun Microsystems, Inc. All rights reserved.',
