@@ -2,13 +2,16 @@
 // does not ship the model, so the gallery, whose samples run with one click, does not list it.
 import type { Sample } from './sample.ts';
 
-const code = `// A model is a folder of shared files. Make a folder all-MiniLM-L6-v2 with these files of
-// https://huggingface.co/Xenova/all-MiniLM-L6-v2/tree/main (91 MB), and press "Share a folder":
-//   config.json, tokenizer.json, tokenizer_config.json, onnx/model.onnx
+const code = `// A model is a folder of shared files. Download these four, from
+// https://huggingface.co/Xenova/all-MiniLM-L6-v2/tree/main
+// into a folder all-MiniLM-L6-v2, and press "Share a folder":
+//   config.json, tokenizer.json, tokenizer_config.json,
+//   onnx/model.onnx (90 MB, in a subfolder)
 import { pipeline } from '@huggingface/transformers@4';
 
 // Each worker loads the model once, from that folder.
-const extract = await pipeline('feature-extraction', 'Xenova/all-MiniLM-L6-v2', { dtype: 'fp32' });
+const model = 'Xenova/all-MiniLM-L6-v2';
+const extract = await pipeline('feature-extraction', model, { dtype: 'fp32' });
 
 export default async function embed(sentence: string) {
   const { data } = await extract(sentence, { pooling: 'mean', normalize: true });
@@ -59,7 +62,7 @@ Is delivery to Toronto possible?`;
 export const similarSentences: Sample = {
   id: 'similar-sentences',
   name: 'Similar sentences',
-  about: 'Embeddings with transformers.js and MiniLM, a model of 91 MB that you download',
+  about: 'Embeddings with transformers.js and MiniLM, a model of 90 MB that you download',
   code,
   reduce,
   args: null,

@@ -74,7 +74,7 @@ export const withFiles = (
 export function filesError(files: readonly DraftFile[]): string | null {
   const wanted = files.filter(isWanted).map(({ path }) => path);
   if (wanted.length > 0)
-    return `The job still needs ${wanted.join(', ')}. Choose the files, or share the folder that these paths begin with.`;
+    return `The job still needs ${wanted.join(', ')}. Share a folder in which the files have these paths, or remove them from the list.`;
   const missing = files.filter(({ from }) => from === null).map(({ path }) => path);
   if (missing.length > 0)
     return `Choose ${missing.length > 5 ? `the ${missing.length} files` : missing.join(', ')} again: the draft has the names of its files, but not their contents.`;
