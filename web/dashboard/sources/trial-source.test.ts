@@ -26,5 +26,7 @@ test('a trial takes as much code and memory as a job, and shows how much it has 
   await vi.waitUntil(() => shown.length >= 2, { timeout: 60_000 });
   expect((await net.settle(trying)).loaded).toBe(true);
   expect(shown.slice(0, 2)).toEqual([8 * 2 ** 20, undefined]);
-  expect(sandbox.opened).toMatchObject([{ memoryMiB: 2_048 }]);
+  const module = { ...program, code: '', files: [] };
+  await net.settle(trialSource(() => kernel.bus).load(module, new AbortController().signal));
+  expect(sandbox.opened).toMatchObject([{ memoryMiB: 2_048 }, { memoryMiB: 2_048 }]);
 });

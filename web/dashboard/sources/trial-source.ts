@@ -81,9 +81,9 @@ export interface TrialSource {
   ): Promise<TrialResult>;
   /** Loads a module without calling it. Resolves to what it has thrown, if that can be told. */
   load(
-    code: string,
-    files: readonly TrialFile[],
+    module: Pick<TrialProgram, 'code' | 'files' | 'limits'>,
     signal: AbortSignal,
+    onProgress?: OnProgress,
   ): Promise<ModuleLoadError | undefined>;
   /** Runs the program's code as a reduce step. Rejects with a user-facing message if it fails. */
   reduce(
@@ -160,7 +160,7 @@ async function asSubmitted(code: string, role: FunctionRole): Promise<string> {
 
 /** A trial stores nothing, so local files are sent with the request: they are added to `buffers`. */
 async function ownProgramOf(
-  { runtime, code, files, isChecked }: TrialProgram,
+  { runtime, code, files, limits, isChecked }: TrialProgram,
   role: FunctionRole,
   buffers: Uint8Array[],
   signal: AbortSignal,
@@ -191,6 +191,8 @@ async function ownProgramOf(
   return {
     code: runtime === 'js' && !isChecked ? await asSubmitted(code, role) : code,
     runtime,
+    // A job's limit does not apply to its reduce step.
+    ...(role === 'item' && limits?.memoryMiB !== undefined && { memoryMiB: limits.memoryMiB }),
     ...(shared.length > 0 && { shared }),
   };
 }
@@ -250,11 +252,9 @@ async function evaluate(
 
 export const trialSource = (bus: () => Bus): TrialSource => ({
   async run(program, args, indices, values, signal, onProgress) {
-    const memoryMiB = program.limits?.memoryMiB;
     const buffers = [pack(await Promise.all(values.map(encodeItem)))];
     const request = {
       ...(await ownProgramOf(program, 'item', buffers, signal, onProgress)),
-      ...(memoryMiB !== undefined && { memoryMiB }),
       semantics: trialSemantics(semanticsOf, program, indices),
       args: encodeValue(args),
       values: 0,
@@ -275,20 +275,22 @@ export const trialSource = (bus: () => Bus): TrialSource => ({
       }),
     };
   },
-  async load(code, files, signal) {
+  async load(module, signal, onProgress) {
     const buffers: Uint8Array[] = [];
     // An evaluation calls the module's function unless the load fails, so its last line throws.
     const end = randomId();
-    const stopped = `${code}\nthrow '${end}';`;
-    const program = { runtime: 'js', code: stopped, files, isChecked: true } as const;
+    const stopped = `${module.code}\nthrow '${end}';`;
+    const program = { ...module, runtime: 'js', code: stopped, isChecked: true } as const;
     const request = {
-      ...(await ownProgramOf(program, 'item', buffers, signal)),
+      ...(await ownProgramOf(program, 'item', buffers, signal, onProgress)),
       semantics: trialSemantics(semanticsOf, program, []),
       values: [],
       itemMs: evaluationMsMax,
     };
     const reply = await stoppable(bus(), signal, (id) =>
-      executorClient.evaluate(bus(), { ...request, id }, { buffers, timeoutMs: runTimeoutMs }),
+      executorClient
+        .evaluate(bus(), { ...request, id }, { buffers, timeoutMs: runTimeoutMs })
+        .finally(onProgress && watchProgress(bus(), id, onProgress)),
     );
     const { loadError, loadStack: stack = '' } = reply.ok ? reply.value.body : {};
     if (loadError === undefined || loadError.includes(end)) return undefined;

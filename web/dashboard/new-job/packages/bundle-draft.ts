@@ -1,9 +1,11 @@
 // Bundles a draft's code and reduce step with what they import, and keeps the versions in the draft.
 import { descriptorOf } from '../../../client/api/runtimes.ts';
+import type { JobSpec } from '../../../client/api/types.ts';
 import { emptyLock, idOf, packagesIn, type Lock } from '../../../data/packages/npm-lock.ts';
 import { compileModule, needsBundling } from '../../../data/text/code/lazy-compiler.ts';
 import type { DashboardDeps } from '../../shell/deps.ts';
 import { draftStore } from '../draft/draft-store.ts';
+import { parseOptions } from '../draft/option-draft.ts';
 import { modulesOf, type Draft } from '../draft/draft.ts';
 import { resolveDraftFiles } from '../submit/resolve-files.ts';
 import type { StepBundle, StepRequest } from './bundle-step.ts';
@@ -55,6 +57,7 @@ export async function bundleDraft(
       ? await step({
           files: modulesOf(draft),
           shared: await resolveDraftFiles(draft, deps),
+          limits: parseOptions(draft).values['limits'] as JobSpec['limits'],
           lock,
         })
       : undefined;

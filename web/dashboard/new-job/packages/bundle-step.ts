@@ -1,10 +1,11 @@
 // Bundles a job's code or its reduce step, and attaches its source. Only code that imports loads this.
+import type { JobSpec } from '../../../client/api/types.ts';
 import { mapStack } from '../../../client/bundler/source-map.ts';
 import type { Lock } from '../../../data/packages/npm-lock.ts';
 import type { ModuleFile } from '../../../data/text/code/attached-source.ts';
 import { attachBundleSource } from '../../../data/text/code/bundle-source.ts';
 import { toJavaScript } from '../../../data/text/code/compile-module.ts';
-import { bytes } from '../../../data/text/format.ts';
+import { bytes, formatTransfer } from '../../../data/text/format.ts';
 import { codeBytesMax } from '../../../kernel/limits.ts';
 import type { DashboardDeps } from '../../shell/deps.ts';
 import { parsedCharsMax } from '../draft/code-validation.ts';
@@ -17,6 +18,8 @@ export interface StepRequest {
   readonly files: readonly [ModuleFile, ...ModuleFile[]];
   /** A reduce step has none. */
   readonly shared?: readonly DraftFile[];
+  /** The trial load may need the job's memory. */
+  readonly limits?: JobSpec['limits'];
   readonly lock: Lock;
 }
 
@@ -58,7 +61,7 @@ export async function bundleStep(
 }
 
 async function build(
-  { files: [entry, ...others], shared, lock }: StepRequest,
+  { files: [entry, ...others], shared, lock, limits = {} }: StepRequest,
   deps: Deps,
   { signal, onProgress }: BundlingRun,
 ): Promise<StepBundle> {
@@ -78,7 +81,12 @@ async function build(
       );
       if (local > loadedBytesMax) return {};
       await deps.lull.ready;
-      return { thrown: await deps.trials.load(code, files, signal) };
+      const thrown = await deps.trials.load({ code, files, limits }, signal, (loading) =>
+        onProgress(
+          `Loading the code${loading ? ` and its files: ${formatTransfer(loading)}` : ''} …`,
+        ),
+      );
+      return { thrown };
     },
   });
   const files = [entry, ...others.filter(({ path }) => built.usedFiles.includes(path))] as const;

@@ -390,7 +390,7 @@ export const executorContract = contract({
      * if the code could not be loaded, and `message` says why.
      */
     trials: {
-      /** The shared files that the trial with this id waits for. */
+      /** The shared files that the trial or evaluation with this id waits for. */
       get: operation(
         'local',
         v.strictObject({ id: localRunId }),

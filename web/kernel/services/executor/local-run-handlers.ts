@@ -27,6 +27,8 @@ export function createLocalRuns(
   /** Each with the id that its caller gave it. */
   const sandboxes = new Map<SandboxHandle, string | undefined>();
   const loads = new WeakMap<SandboxHandle, Loading | undefined>();
+  const progressOf = (handle: SandboxHandle) => (loading: Loading | undefined) =>
+    void loads.set(handle, loading);
   const withSandbox = async <T>(
     id: string | undefined,
     run: (handle: SandboxHandle) => Promise<T>,
@@ -55,14 +57,19 @@ export function createLocalRuns(
             return buffer;
           });
           const request = {
-            own: { program, buffers: call.buffers, objectOf },
             args: args ?? encodeValue(undefined),
             list: listOfPacks(packs),
             itemMs,
           };
-          const { data, ...outcome } = await withSandbox(id, (handle) =>
-            evaluate(platform, request, handle),
-          );
+          const { data, ...outcome } = await withSandbox(id, (handle) => {
+            const own = {
+              program,
+              buffers: call.buffers,
+              objectOf,
+              onProgress: progressOf(handle),
+            };
+            return evaluate(platform, { ...request, own }, handle);
+          });
           return data === null
             ? { ...outcome, data }
             : new WithBuffers({ ...outcome, data: 0 }, [data]);
@@ -85,8 +92,12 @@ export function createLocalRuns(
               'The trial items must be one packed buffer with one value per index.',
             );
           const { items, logs, ...rest } = await withSandbox(id, (handle) => {
-            const onProgress = (loading: Loading | undefined) => void loads.set(handle, loading);
-            const own = { program, buffers: call.buffers, objectOf, onProgress };
+            const own = {
+              program,
+              buffers: call.buffers,
+              objectOf,
+              onProgress: progressOf(handle),
+            };
             return runTrial(platform, { own, args, indices, packed, itemMs }, handle);
           });
           const buffers = items.flatMap(({ data }) => (data === null ? [] : [data]));
