@@ -95,6 +95,7 @@ test.each([
     ['fast==2.0'],
     'The script names fast==2.0, but this site has fast 1.0. On PyPI, fast 2.0 has no build for browsers.',
   ],
+  [['lonely>1'], 'but this site has lonely 1.0. PyPI has no such version'],
   [['d==2.0'], 'd 2.0 needs fast>=2, but this site has fast 1.0.'],
   [['six<1', 'fast'], "This site's fast needs six>=1, but the script's packages lead to six 0.9."],
   [['plumber'], 'plumber 1.0 needs native. On PyPI, native 2.0 has no build for browsers.'],

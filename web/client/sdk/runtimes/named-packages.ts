@@ -101,7 +101,10 @@ export async function namedPackages(
       try {
         return releasesIn(await listIndex(name), versions, build);
       } catch (error) {
-        throw error instanceof PackageError ? new WheelError(`${cause} ${error.message}`) : error;
+        if (!(error instanceof PackageError)) throw error;
+        // Some of the site's packages are published only by Pyodide.
+        if (error.code === 'not-found' && locked !== undefined) return [];
+        throw new WheelError(`${cause} ${error.message}`);
       }
     };
     const ofIndex = ({ version, wheel }: Release) =>

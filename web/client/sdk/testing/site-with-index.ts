@@ -12,6 +12,7 @@ export function release(title: string, more: Partial<MockWheel> = {}): MockWheel
 
 const ofSite = [
   release('fast 1.0', { filename: compiledWheelName('fast'), requires: ['six>=1'] }),
+  release('lonely 1.0', { filename: compiledWheelName('lonely') }),
   release('six 1.0', { filename: 'six-1.0-py3-none-any.whl' }),
   release('absent 1.0', { filename: 'absent-1.0-py3-none-any.whl' }),
 ];
@@ -26,7 +27,7 @@ const lock: LockFile = {
   ),
 };
 
-/** The site has the compiled `fast` and the pure `six`, and lists `absent` without having it. */
+/** The site has the compiled `fast` and `lonely` and the pure `six`, and lists `absent` without having it. */
 export async function siteWithIndex(pypi: readonly MockWheel[], env: Record<string, string> = {}) {
   const site = await siteWithRegistry({ pypi }, { env });
   async function request(path: string, init?: RequestInit): Promise<Response> {

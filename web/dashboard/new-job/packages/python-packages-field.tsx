@@ -13,6 +13,8 @@ import { submissions } from '../submit/submission-store.ts';
 import { PackagesField } from './packages-field.tsx';
 
 const debounceMs = 700;
+/** Files that the browser has cached would only make the progress flicker. */
+const progressAfterMs = 400;
 const nothing: PythonPackages = { packages: [], errors: [] };
 
 export function PythonPackagesField({
@@ -25,6 +27,7 @@ export function PythonPackagesField({
   const deps = useDeps();
   const [found, setFound] = useState(nothing);
   const [progress, setProgress] = useState<string>();
+  const [isSlow, setIsSlow] = useState(false);
   const [updates, setUpdates] = useState(0);
   const download = useRef<AbortController>(null);
   const [code, { files }, { key }] = [pythonOf(draft), draft, draftStore.current()];
@@ -56,10 +59,13 @@ export function PythonPackagesField({
       if (isNew && !submissions.isBusy()) draftStore.change({ pythonVersions: versions }, key);
     };
     const timer = setTimeout(() => void resolve(), debounceMs);
+    const slow = setTimeout(() => setIsSlow(true), debounceMs + progressAfterMs);
     // A download goes on, since the next resolution probably needs the same file.
     return () => {
       isActive = false;
       clearTimeout(timer);
+      clearTimeout(slow);
+      setIsSlow(false);
     };
     // oxlint-disable-next-line react/exhaustive-deps -- only these parts of the draft affect its packages
   }, [key, code, files, deps, updates]);
@@ -72,19 +78,25 @@ export function PythonPackagesField({
   return (
     <PackagesField
       packages={listOf(found, draft)}
-      progress={progress}
+      progress={isSlow ? progress : undefined}
       error={
         found.errors.length === 0 ? undefined : (
           <>
             <WithLinks text={found.errors.join(' ')} />
-            {found.suggestions?.map((one) => (
-              <span key={one.name}>
-                {' '}
-                <button type="button" className="btn ghost small" onClick={() => add(one)}>
-                  Add {one.name} from PyPI
-                </button>
+            {found.suggestions && (
+              <span className="actions">
+                {found.suggestions.map((one) => (
+                  <button
+                    key={one.name}
+                    type="button"
+                    className="btn ghost small"
+                    onClick={() => add(one)}
+                  >
+                    Add {one.name} from PyPI
+                  </button>
+                ))}
               </span>
-            ))}
+            )}
           </>
         )
       }

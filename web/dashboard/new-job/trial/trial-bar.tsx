@@ -82,7 +82,10 @@ function publishHeight(bar: HTMLDivElement) {
 
 function TrialReport({ draft, trial }: { draft: Draft; trial: Trial }) {
   const { tried, items, values, reduction } = trial;
-  const isStale = trial.draft !== draft;
+  // The form may record the versions of Python packages after the trial has begun with them.
+  const isStale = (Object.keys(draft) as (keyof Draft)[]).some(
+    (field) => field !== 'pythonVersions' && trial.draft[field] !== draft[field],
+  );
   return (
     <div className={isStale ? 'stack stale' : 'stack'}>
       {isStale ? <p className="mute sm">The job has changed since this trial: try again.</p> : null}
