@@ -266,10 +266,10 @@ const testWithRegistry = test.extend<{ registry: MockRegistry }>({
 });
 
 const importingCode = `import { shout } from 'loud';
-import { readFileSync } from 'node:fs';
-export default (word: string) => {
+import { join } from 'node:path';
+export default async (word: string, task) => {
   if (word === 'bad') throw new RangeError(word);
-  return shout(word + readFileSync('inputs/deep/rates.bin', 'utf8'));
+  return shout(word + (await task.text(join('inputs', 'deep/rates.bin'))));
 };`;
 
 testWithRegistry(
@@ -296,25 +296,26 @@ testWithRegistry(
 
     const code = page.getByLabel('Code', { exact: true });
     const trial = page.getByLabel('Trial run');
-    const tryCode = async (text: string) => {
+    const tryCode = async (text: string, outcome: string | RegExp) => {
       await code.press('ControlOrMeta+a');
       await page.keyboard.insertText(text);
       await page.getByRole('button', { name: /^Try/ }).click();
+      // The bundler is slow on a busy machine, so only the test's own timeout ends this wait.
+      await expect(trial).toContainText(outcome, { timeout: 0 });
     };
     await expect(code).toHaveAttribute('contenteditable', 'true');
     await page.getByLabel('Name', { exact: true }).fill('Loud');
     await page.getByLabel('Input', { exact: true }).fill('a\nbad');
-    await tryCode(`import 'paged';\n${importingCode}`.replace("'loud'", "'node:util'"));
-    await expect(trial).toContainText(
+    await tryCode(
+      "import 'paged';\nexport default () => 1;",
       'job.ts imports "paged", which uses "document" while loading',
     );
     registry.fail('loud', 'wrong-hash');
-    await tryCode(importingCode);
-    await expect(trial).toContainText(/loud.*hash/);
+    await tryCode(importingCode, /loud.*hash/);
     registry.fail('loud', undefined);
-    await tryCode(importingCode);
+    await tryCode(importingCode, 'AABC');
     const place = 'job.ts:4:29';
-    for (const text of ['AABC', place]) await expect(trial).toContainText(text);
+    await expect(trial).toContainText(place);
     await expect(page.getByRole('list', { name: 'Packages' })).toHaveText('loud 1.2.3');
     await expect(page.locator('.cm-lintRange')).toHaveCount(0);
 
