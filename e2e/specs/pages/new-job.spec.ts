@@ -292,7 +292,7 @@ testWithRegistry(
         y: Math.max(y, 100) + 30,
         data,
       });
-    await expect(page.locator('.file-list')).toContainText('deep/rates.bin');
+    await expect(page.locator('.file-list')).toContainText('inputs/deep/rates.bin');
 
     const code = page.getByLabel('Code', { exact: true });
     const trial = page.getByLabel('Trial run');
