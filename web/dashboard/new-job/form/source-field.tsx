@@ -1,11 +1,13 @@
 import { useState } from 'react';
 import type { SourceRuntime } from '../../../client/api/runtimes.ts';
+import { CodeText } from '../../components/code-text.tsx';
 import { FileTabs } from '../../components/file-tabs.tsx';
+import { parsedCharsMax } from '../draft/code-validation.ts';
 import { entryPathOf, type Draft } from '../draft/draft.ts';
 import { editors } from '../draft/runtime-forms.ts';
 import { CodeField } from '../editor/code-field.tsx';
 
-/** The job's code. JavaScript that consists of several files has a tab for each. */
+/** The job's code. Each of its JavaScript files has a tab, but a library would freeze the editor. */
 export function SourceField({
   draft,
   runtime,
@@ -41,8 +43,8 @@ export function SourceField({
               modules: modules.map((each) => (each === module ? { ...each, text } : each)),
             }),
         };
-  return (
-    <CodeField label="Code" rows={16} error={error} {...shown}>
+  const tabs = (
+    <>
       {modules.length > 0 && (
         <FileTabs
           paths={[entryPath, ...modules.map(({ path }) => path)]}
@@ -59,6 +61,20 @@ export function SourceField({
           Remove {module.path}
         </button>
       )}
+    </>
+  );
+  if (module !== undefined && module.text.length > parsedCharsMax)
+    return (
+      <div className="field code-field">
+        <span className="label">Code</span>
+        {tabs}
+        <CodeText key={module.path} label="Code" text={module.text} />
+        <span className="hint">This file is too long to edit here. Drop a new version on it.</span>
+      </div>
+    );
+  return (
+    <CodeField label="Code" rows={16} error={error} {...shown}>
+      {tabs}
     </CodeField>
   );
 }

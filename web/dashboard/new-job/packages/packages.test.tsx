@@ -116,9 +116,11 @@ test('opened files stay tabs, and only those that are imported reach the job and
   await page.chooseFiles(
     'Code, a program or a saved job',
     new File(["export const mark = '!';"], 'mark.ts'),
-    new File(["export const key = 'secret';"], 'unused.ts'),
+    new File([`export const key = '${'secret'.repeat(40_000)}';`], 'unused.ts'),
     new File([main], 'main.js'),
   );
+  await page.click('unused.ts', 'tab');
+  await page.shows('too long to edit here');
   await page.click('mark.ts', 'tab');
   await page.shows('main.js can import');
   await page.write('Code', 'export const mark = ;');
