@@ -68,6 +68,7 @@ export const since = {
   thirdVotingRules: 25,
   drafts: 26,
   keptFiles: 26,
+  packageLocks: 27,
 } as const;
 
 /** Longer than one segment. */

@@ -39,7 +39,7 @@ import {
 } from './dumps.ts';
 import { clockProgram, interruptJobs } from './interrupted-jobs.ts';
 import { clockAt, recordedAt } from './shifted-clock.ts';
-import { leaveDraft } from './stored-draft.ts';
+import { leaveDraft, leavePinnedDraft } from './stored-draft.ts';
 
 const format = Number(process.argv[2]);
 const commit = formats.get(format);
@@ -85,6 +85,7 @@ async function record(): Promise<Dump> {
       storedValue,
     );
   if (has('drafts')) await leaveDraft(page);
+  if (has('packageLocks')) await leavePinnedDraft(page);
   const apps = has('apps') && { apps: await hostApps(page) };
   const checkpoints = has('checkpoints') && (await recordCheckpoints(page));
   const cancelled = await cancelJob(page);

@@ -1,4 +1,4 @@
-// The draft that a dump holds, with an input file.
+// The drafts that a dump holds: one with an input file, and one with the versions of its packages.
 import type { Page } from 'playwright';
 import { expect } from '../harness/cluster.ts';
 import { goTo } from '../harness/navigation.ts';
@@ -35,4 +35,38 @@ export async function expectDraft(page: Page): Promise<void> {
   expect(
     await page.evaluate(() => globalThis.lull.job(location.pathname.slice(-64))!.inputs(0, 2)),
   ).toEqual(lines);
+}
+
+const pinned = {
+  lull: 'job',
+  v: 1,
+  name: '',
+  code: "import tide from 'tide'; export default (n) => tide(n);",
+  lock: {
+    imports: { tide: 'tide@1.2.3' },
+    packages: { 'tide@1.2.3': { integrity: `sha512-${'A'.repeat(86)}==` } },
+  },
+  input: { kind: 'range', text: '0..2' },
+};
+
+/** The lock comes from a saved job, so that no registry is needed. */
+export async function leavePinnedDraft(page: Page): Promise<void> {
+  await goTo(page, '/jobs/new');
+  await page.getByLabel('Code, a program or a saved job').setInputFiles({
+    name: 'pinned.lull.json',
+    mimeType: 'application/json',
+    buffer: Buffer.from(JSON.stringify(pinned)),
+  });
+  await expect(page.getByRole('list', { name: 'Packages' })).toHaveText('tide 1.2.3');
+  await page.getByLabel('Name', { exact: true }).fill('Pinned');
+  await goTo(page, '/');
+}
+
+export async function expectPinnedDraft(page: Page): Promise<void> {
+  await goTo(page, '/jobs/new');
+  await page
+    .getByRole('region', { name: 'Drafts' })
+    .getByRole('button', { name: 'Pinned' })
+    .click();
+  await expect(page.getByRole('list', { name: 'Packages' })).toHaveText('tide 1.2.3');
 }

@@ -6,7 +6,7 @@ import type { Page } from '@playwright/test';
 import { restoreBrowser, type BrowserDump } from '../../formats/browser-dump.ts';
 import { fileText, formats, loadDump, readJob, since, type Dump } from '../../formats/dumps.ts';
 import { clockAt, openedAt } from '../../formats/shifted-clock.ts';
-import { expectDraft } from '../../formats/stored-draft.ts';
+import { expectDraft, expectPinnedDraft } from '../../formats/stored-draft.ts';
 import { callApp } from '../../harness/app-load.ts';
 import { collectJobResults, expect, expectDoubles, openCluster } from '../../harness/cluster.ts';
 import { getText } from '../../harness/objects.ts';
@@ -107,6 +107,7 @@ for (const format of formats.keys()) {
         );
 
       if (format >= since.drafts) await expectDraft(page);
+      if (format >= since.packageLocks) await expectPinnedDraft(page);
 
       if (isDue(format, changedCheckpoints))
         await test.step('items resume from their checkpoints', async () => {
