@@ -33,6 +33,8 @@ const built = [
 ];
 /** These load node-datachannel, which crashes if two threads of one process load it. */
 const native = ['web/client/node/shims/webrtc.test.ts', 'web/terminal/handlers/doctor.test.ts'];
+/** These run bundles, whose shims change the globals of the thread. */
+const runningBundles = 'web/client/bundler/{bundle-on-host,page/script-bundler}.test.ts';
 /** Unit tests that are slow, or need more than Node: `npm run test:full` runs them. */
 const fullSuite = [
   `${sources}/**/*.full.test.ts`,
@@ -43,6 +45,7 @@ const fullSuite = [
   '{worker/rewriter,web/dashboard/samples,worker/codec,worker/engines,worker/machine}/**/*.test.ts',
   'signaling/process.test.ts',
   ...native,
+  runningBundles,
   'web/kernel/services/{resources/aimd-worker-limit,scheduler/selection/fair-share,usage/anomalies/anomaly-detection}.test.ts',
 ];
 /**
@@ -51,6 +54,7 @@ const fullSuite = [
  */
 const isolated = [
   ...native,
+  runningBundles,
   'web/client/sdk/scenarios/job-history.test.ts',
   'web/client/sdk/scenarios/ledger-limits.full.test.ts',
   'web/client/node/old-jobs.full.test.ts',
