@@ -34,6 +34,7 @@ export const formats = new Map([
   [24, 'f4344fc6'],
   [25, '709ba33d'],
   [26, '012c5e9a'],
+  [27, 'b7ec6d74'],
 ]);
 
 /** The first format that has each of these. */
