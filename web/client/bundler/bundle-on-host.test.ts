@@ -267,6 +267,8 @@ describe.each(engines)('on $name', (engine) => {
       'job.mjs imports "lodahs", which is not installed: ' +
         (engine.name === 'rolldown' ? 'run "npm install lodahs".' : 'check its name'),
     ],
+    [`import 'careful/none';`, 'imports "careful/none", but careful has no such file'],
+    [`import 'lodahs/fp';`, 'imports "lodahs/fp", which is not installed'],
     [
       `import x from 'https://esm.sh/x';`,
       'job.mjs imports "https://esm.sh/x", but jobs have no network access: ' +

@@ -1,4 +1,5 @@
 // A bundler plugin that tracks imports, and explains those that cannot work in the sandbox.
+import { parseSpecifier } from '../../data/packages/npm-specifier.ts';
 import { host } from './host.ts';
 import { isBuiltin } from './node-builtins.ts';
 import { dirname, relative } from './paths.ts';
@@ -30,7 +31,8 @@ export class ImportTracker {
    */
   get plugin(): Plugin {
     const [importers, { canReadFiles }] = [this.#importers, this];
-    const refuse = (source: string, importer: string) => stub + this.#refuse(source, importer);
+    const refuse = async (source: string, importer: string) =>
+      stub + this.#refuse(source, importer, await unavailableReason(source, importer));
     return {
       name: 'lull:imports',
       transform: (code, id) => void (isOwn(id) && this.#ownFiles.set(id, code)),
@@ -101,8 +103,8 @@ export class ImportTracker {
     return by === undefined ? name(file) : `${name(by.importer)} imports "${by.source}", which`;
   }
 
-  #refuse(source: string, importer: string): string {
-    const message = `${this.describeImporter(importer)} ${isInNodeModules(importer) ? 'needs' : 'imports'} "${source}", ${unavailableReason(source)}`;
+  #refuse(source: string, importer: string, reason: string): string {
+    const message = `${this.describeImporter(importer)} ${isInNodeModules(importer) ? 'needs' : 'imports'} "${source}", ${reason}`;
     this.#refusals.add(message);
     return message;
   }
@@ -110,11 +112,14 @@ export class ImportTracker {
 
 export const useAnother = 'Use a package that works there, in JavaScript or WebAssembly.';
 
-function unavailableReason(source: string): string {
+async function unavailableReason(source: string, importer: string): Promise<string> {
   if (isBuiltin(source))
     return `which is built into Node, but jobs run in a Web Worker. ${useAnother}`;
   if (source.endsWith('.node'))
     return `which is a native addon, but jobs run in a Web Worker. ${useAnother}`;
+  const { name, subpath } = parseSpecifier(source) ?? {};
+  if (subpath && (await host.files.findPackage(source.slice(0, -subpath.length), importer)))
+    return `but ${name} has no such file, or does not export it.`;
   if (/^[a-z]+:/i.test(source)) return `but jobs have no network access: ${host.howToInstall()}`;
   if (/^[./]/.test(source)) return 'which does not exist.';
   return `which is not installed: ${host.howToInstall(source)}`;

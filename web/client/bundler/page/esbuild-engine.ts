@@ -11,6 +11,7 @@ import type { SourceMap } from '../source-map.ts';
 import { editForEsbuild, withClassNames, withoutComments } from './esbuild-edits.ts';
 import type { MemoryFiles } from './memory-files.ts';
 import { emptyModule, type ModuleResolver } from './module-resolver.ts';
+import { withoutStore } from './package-folders.ts';
 
 /** Both the WebAssembly and the native build of esbuild have this function. */
 export type Build = (options: esbuild.BuildOptions) => Promise<esbuild.BuildResult>;
@@ -20,6 +21,13 @@ type Skipped = readonly (readonly [plugin: Plugin, source: string, importer: str
 
 const namespace = 'lull';
 const pathPattern = new RegExp(`${namespace}:([\\da-f]{12}/\\w+\\.\\w+)`, 'g');
+/**
+ * esbuild indents JSON, which can take a package's data past the limit for code. So a larger file
+ * stays one string, which a large bundle moves to a shared file. That holds only if the file is
+ * required, because an import lets esbuild drop what is unused.
+ */
+const literalBytesMax = 64 * 1024;
+const asString = '?string';
 const loaders: Readonly<Record<string, esbuild.Loader>> = {
   ts: 'ts',
   cts: 'ts',
@@ -78,9 +86,19 @@ export class EsbuildEngine {
       const { type, sideEffects } = this.#manifestOf(found.id);
       const own = pathOf(found.id, type === 'module');
       this.#ids.set(own, found.id);
-      return { path: own, namespace, sideEffects: sideEffects !== false };
+      const suffix = kind === 'require-call' && this.#isLargeData(found.id) ? asString : '';
+      return { path: own, namespace, suffix, sideEffects: sideEffects !== false };
     });
-    build.onLoad({ filter: /^/ }, ({ path }) => this.#load(run, this.#ids.get(path)!));
+    build.onLoad({ filter: /^/ }, async ({ path, suffix }) => {
+      const loaded = await this.#load(run, this.#ids.get(path)!);
+      if (suffix !== asString || loaded.loader !== 'json') return loaded;
+      return { contents: `module.exports = JSON.parse(${JSON.stringify(loaded.contents)});` };
+    });
+  }
+
+  #isLargeData(id: string): boolean {
+    const isData = id.endsWith('.json') && isInNodeModules(id) && this.files.isFile(id);
+    return isData && this.files.read(id).length > literalBytesMax;
   }
 
   #manifestOf(id: string): { readonly type?: unknown; readonly sideEffects?: unknown } {
@@ -147,7 +165,7 @@ export class EsbuildEngine {
     const { text, location, detail } = first;
     // A plugin or the installer has thrown this.
     if (detail instanceof Error) return detail;
-    const message = this.#withNames(text, run).replace(
+    const message = withoutStore(this.#withNames(text, run)).replace(
       /^No matching export in (".*") for import (".*")$/,
       '$2 is not exported by $1.',
     );

@@ -15,6 +15,13 @@ export const shimFolder = '/lull';
 /** As in pnpm's layout, a file's path ends like that in any installation, and shows its version. */
 const storePattern = new RegExp(`^${scriptFolder}/node_modules/\\.store/[^/]+`);
 
+/** Shortens the paths of packages' files in a text for the user, who has never seen the store. */
+export const withoutStore = (text: string): string =>
+  text.replaceAll(
+    /node_modules\/\.store\/([^/]+)\/node_modules\/(?:@[^/]+\/)?[^/]+/g,
+    (_, id: string) => id.replace(/^(@[^+]+)\+/, '$1/'),
+  );
+
 export class PackageFolders {
   readonly #owners = new Map<string, InstalledPackage>();
 

@@ -82,6 +82,30 @@ test('a lock gives the same code after a release, and kept packages need no regi
   expect(idsIn((await bundle(text)).lock)).toEqual(['unit@3.0.0']);
 });
 
+test('the large JSON that a package requires does not grow in the bundle', async () => {
+  const json = JSON.stringify({ words: Array.from({ length: 20_000 }, (_, i) => [[i]]) });
+  const { bundle } = await setUp(
+    npmPackage(
+      'lexicon@1.0.0',
+      "module.exports = require('./all');",
+      {},
+      { 'all.json': `\uFEFF${json}` },
+    ),
+  );
+  const { code } = await bundle("import all from 'lexicon'; export default () => all;");
+  expect(JSON.stringify((await load(code)).default())).toBe(json);
+  expect(code.length).toBeLessThan(1.1 * json.length);
+});
+
+test("errors and stacks name a package's file by the package and its version", async () => {
+  const { bundle } = await setUp(npmPackage('@math/mean@1.0.0', 'export const mean = () => 1;'));
+  await expect(bundle("import { meen } from '@math/mean'; meen();")).rejects.toThrow(
+    '"meen" is not exported by "@math/mean@1.0.0/index.js".',
+  );
+  const { map } = await bundle("export { mean as default } from '@math/mean';");
+  expect(map!.sources).toContain('@math/mean@1.0.0/index.js');
+});
+
 test('a CDN address installs its version, whose file becomes an asset', async () => {
   const { bundle } = await setUp(
     npmPackage('core@1.2.0', '', {}, { 'core.wasm': 'old' }),
@@ -110,6 +134,7 @@ test('a failed load leads to the portable build, but a failed download does not'
 test.each([
   ["import 'unti';", 'lib/a.js imports "unti". There is no package "unti"'],
   ["import 'unit@9';", 'lib/a.js imports "unit@9". '],
+  ["import 'unit@1/none';", 'lib/a.js imports "unit@1/none", but unit has no such file'],
   ["import 'node:net';", 'lib/a.js imports "node:net", which is built into Node'],
   ["import 'net';", 'lib/a.js imports "net", which is built into Node'],
   ["import 'paged';", 'lib/a.js imports "paged", which uses "document" while loading'],

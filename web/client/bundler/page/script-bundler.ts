@@ -6,7 +6,7 @@ import { bundleOnHost } from '../bundle-on-host.ts';
 import type { Assets } from '../trial.ts';
 import type { Build } from './esbuild-engine.ts';
 import { MemoryFiles } from './memory-files.ts';
-import { scriptFolder } from './package-folders.ts';
+import { scriptFolder, withoutStore } from './package-folders.ts';
 import { pageHost } from './page-host.ts';
 import { trialInSandbox } from './sandbox-trial.ts';
 import type { BundleControls, NpmRegistry, Script, ScriptBundle } from './script-bundle.ts';
@@ -48,7 +48,9 @@ export class ScriptBundler {
           trialInSandbox(code, (tried) => trialLoad(tried, asFiles(assets))),
       });
       const fromTop = (source: string) =>
-        source.includes('lull:') ? source : relative(scriptFolder, join(entry, '..', source));
+        source.includes('lull:')
+          ? source
+          : withoutStore(relative(scriptFolder, join(entry, '..', source)));
       return {
         code: shared ? bundle.jobCode() : bundle.code,
         assets: asFiles(bundle.assets),
