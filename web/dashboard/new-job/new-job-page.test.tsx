@@ -6,16 +6,18 @@ import type { Bus } from '../../kernel/service.ts';
 import { templates } from '../samples/templates.ts';
 import { evaluatingSandbox } from '../../client/sdk/testing/evaluating-sandbox.ts';
 import { TestNetwork, tripleIn } from '../../client/sdk/testing/test-network.ts';
+import { summarizeTable } from '../../data/text/table/summary.ts';
+import type { DashboardDeps } from '../shell/deps.ts';
 import { trialSource } from '../sources/trial-source.ts';
 import { openPage, pageSnapshots, type TestPage } from '../testing/test-page.ts';
 import { checkingOptions } from './draft/checking-draft.ts';
 import { draftStore } from './draft/draft-store.ts';
 import { emptyDraft } from './draft/draft.ts';
 
-async function openForm(seed: string, itemMs = 10) {
+async function openForm(seed: string, itemMs = 10, fakes: Partial<DashboardDeps> = {}) {
   const net = await TestNetwork.open(seed, { groups: 1, size: 2, script: tripleIn(itemMs) });
   const { lull } = net.tabs[0]!;
-  const page = openPage(net, net.tabs[0]!, '/jobs/new');
+  const page = openPage(net, net.tabs[0]!, '/jobs/new', fakes);
   // The draft outlives the page.
   draftStore.change(emptyDraft);
   await page.fill('Name', seed);
@@ -93,6 +95,24 @@ test('a table past the limit is refused by its size', async () => {
   await page.fill('Input type', 'table');
   await page.chooseFiles('Table file', file);
   await page.shows('large.csv: A table must be at most 64 MiB.');
+});
+
+test('the refusal of a table that is still being read ends once it is read', async () => {
+  let finish!: () => void;
+  const reading = new Promise<void>((resolve) => (finish = resolve));
+  const { page } = await openForm('Slow table', 10, {
+    summarizeTable: (...args) => reading.then(() => summarizeTable(...args)),
+  });
+  await page.fill('Input type', 'table');
+  await page.chooseFiles(
+    'Table file',
+    new File([`n\n${`${'x'.repeat(999)}\n`.repeat(70)}`], 'a.csv'),
+  );
+  await page.click('Submit job');
+  await page.eventually(() => expect(document.querySelector('[aria-invalid=true]')).not.toBeNull());
+  finish();
+  await page.shows('That is 70 items.');
+  expect(document.body.textContent).not.toContain('still being read');
 });
 
 test('an upload shows its progress, and can be cancelled', async () => {
@@ -477,7 +497,7 @@ test('a draft comes back from the list, from its file and from its link', async 
 
   await page.fill('Input', '[]');
   followLink(`${await navigator.clipboard.readText()}.`);
-  await page.shows('Read its code before you run it');
+  await page.shows('Read its code before you run it: opening a link runs nothing.');
   await page.holds(mine);
 
   await page.fill('Name', 'Doomed');

@@ -158,6 +158,11 @@ describe('importing files', () => {
     });
   });
 
+  it('does not report a file that the script imports as its new code', async () => {
+    const draft = { ...emptyDraft, code: { ...emptyDraft.code, js: "import './a.ts';" } };
+    expect((await take({ 'a.ts': '' }, draft)).message).toBe('Loaded a.ts beside your code.');
+  });
+
   it.each([
     [{ 'a.js': 'export default 1', 'b.js': 'export default 2' }, 'a.js and b.js both have a'],
     [{ 'fit.R': 'x <- 1', 'a.csv': 'a' }, 'fit.R is an R script, which donors cannot run.'],

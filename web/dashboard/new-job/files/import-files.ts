@@ -175,16 +175,19 @@ async function codeIn(draft: Draft, picked: readonly PickedFile[]): Promise<Code
     (each) => jsModules.includes(each) || files.some(({ path }) => path === each.path),
   );
   const paths = few(used.map(({ path }) => path));
+  const hasEntry = texts.some(({ path }) => path === entry!.path);
   return {
     runtime: 'js',
     text: entry!.text,
     linked: { entryPath: entry!.path, modules: others },
-    name: texts.some(({ path }) => path === entry!.path) ? entry!.path : undefined,
+    name: hasEntry ? entry!.path : undefined,
     used,
     message:
-      unused[0] === undefined
-        ? `Loaded the code from ${paths}.`
-        : `Added ${paths} beside your code, which can import from './${unused[0].path}'.`,
+      unused[0] !== undefined
+        ? `Added ${paths} beside your code, which can import from './${unused[0].path}'.`
+        : hasEntry
+          ? `Loaded the code from ${paths}.`
+          : `Loaded ${paths} beside your code.`,
   };
 }
 

@@ -104,7 +104,7 @@ export function useDraftEditing(key: string) {
     else if (fragment !== null)
       void fill(async () => ({
         draft: await draftFromFragment(fragment),
-        from: 'This job came from a link. Read its code before you run it: nothing has run yet.',
+        from: 'This job came from a link. Read its code before you run it: opening a link runs nothing.',
       }));
     // Clear the URL, so that a reload keeps later edits.
     const bare = markedLike(location.origin + location.pathname, location.href);

@@ -18,7 +18,7 @@ import {
 import { inputFromFiles, filesMax } from '../files/input-from-files.ts';
 import { JobResultsField } from './job-results-field.tsx';
 import { TableField } from './table-field.tsx';
-import { useLastParsedTable } from '../draft/parse-table.ts';
+import { parsedTableOf, stillParsing, useLastParsedTable } from '../draft/parse-table.ts';
 
 const kinds: Record<InputKind, { label: string; hint: string; placeholder: string }> = {
   lines: {
@@ -89,7 +89,7 @@ const chunksHint =
 /** The input type selector and its control. Files can be dropped on it whatever the type. */
 export function InputField({
   draft,
-  error,
+  error: refusal,
   rows = 7,
   onChange,
 }: {
@@ -103,6 +103,9 @@ export function InputField({
   const [over, setOver] = useState(false);
   const { kind } = draft;
   useLastParsedTable();
+  // Other refusals last until the next edit, but this one ends by itself.
+  const isOutdated = refusal === stillParsing.message && parsedTableOf(draft) !== stillParsing;
+  const error = isOutdated ? undefined : refusal;
   const items = itemCount(draft);
   const [readError, setReadError] = useState('');
   const missing = draft.missing[kind];
