@@ -7,6 +7,6 @@ export const extname = (path: string): string => host.paths.extname(path);
 export const join = (...parts: string[]): string => host.paths.join(...parts);
 export const relative = (from: string, to: string): string => host.paths.relative(from, to);
 
-/** With slashes on every system. */
+/** The path has slashes on every system. */
 export const pathFrom = (folder: string, file: string): string =>
   relative(folder, file).replaceAll(host.paths.sep, '/');

@@ -10,7 +10,7 @@ export type Assets = Readonly<Record<string, string | File>>;
 export interface ModuleLoadError {
   readonly name: string;
   readonly message: string;
-  /** With positions in the bundle as `code:line:column`. */
+  /** The stack gives positions in the bundle as `code:line:column`. */
   readonly stack: string;
 }
 

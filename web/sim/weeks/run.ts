@@ -28,7 +28,7 @@ export interface WeeksPlan {
   readonly services?: ServiceCatalogue;
 }
 
-/** Of the donor that never leaves. */
+/** These figures describe the donor that never leaves. */
 export interface DayReport {
   readonly storedBytes: number;
   readonly entriesOnDisk: number;
@@ -36,7 +36,7 @@ export interface DayReport {
   readonly entriesInMemory: number;
 }
 
-/** Of the whole network, on one evening. */
+/** These figures describe the whole network on one evening. */
 interface IdleTraffic {
   readonly bytesPerSecond: number;
   /** A store has returned, and keeps what has expired for the others (`ExpiryClock`). */

@@ -96,7 +96,7 @@ async function positionsOf({ count, itemAt }: DecidedRows): Promise<Order> {
   return order;
 }
 
-/** In input order. */
+/** Returns the results in input order. */
 async function readResults(
   job: Job,
   only: Order | undefined,

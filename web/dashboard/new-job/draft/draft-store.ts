@@ -30,7 +30,7 @@ export interface DraftState {
   readonly elsewhere: number;
 }
 
-/** In sessionStorage: the id of the draft that a reload shows again. */
+/** sessionStorage has under this key the id of the draft that a reload shows again. */
 const shownKey = 'lull-draft-shown';
 /** Until then, the tab that has stored a draft without work may still be reloaded. */
 const untouchedMsMax = 7 * 86_400_000;

@@ -15,7 +15,7 @@ export const savedInputSchema = v.strictObject({
   table: v.optional(v.strictObject(tableOptionsEntries), {}),
 });
 
-/** Only what the form shows: neither the other input types, nor rows that a file has replaced. */
+/** Leaves out what the form hides: the other input types, and rows that a file has replaced. */
 export function savedInput(draft: InputDraft): v.InferInput<typeof savedInputSchema> {
   const { kind, text, split, chunkKiB, tableOptions } = draft;
   const file = localFilesOf(draft);

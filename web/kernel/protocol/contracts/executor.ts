@@ -45,7 +45,7 @@ const runningSchema = v.strictObject({
   paused: v.optional(v.strictObject({ memoryMiB: amount, dropsInMs: amount })),
   /** Of a running run: it keeps its core, but stands still while other programs need that. */
   throttled: v.optional(v.literal(true)),
-  /** Of a run without results: the download that it waits for. */
+  /** A run that has no results yet reports the download that it waits for. */
   loading: v.optional(loadingSchema),
   startedAgoMs: amount,
   /** The progress of the item that reports one, 0 to 1; null if the code reports none. */
