@@ -29,7 +29,8 @@ export function chunkGroups(entries: Entries): Rolldown.CodeSplittingGroup[] {
       name(id, context) {
         if (isInMain(id, context)) return null;
         if (isInKernel(id, context)) return 'kernel';
-        return isInDonatePage(id, context) ? 'donate' : null;
+        // The Donate page's chunk imports the main entry, which the embed must not run.
+        return isInDonatePage(id, context) && !isInEmbed(id, context) ? 'donate' : null;
       },
     },
     // Components that several of the other pages use. The editor's would bring CodeMirror.
