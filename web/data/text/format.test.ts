@@ -117,7 +117,8 @@ describe('number formatting', () => {
 
   it('never rounds up to 100 percent', () => {
     expect(percent(0.99999)).toBe('99.9\u202f%');
-    expect(percent(0.00001)).toBe('0.1\u202f%');
+    expect(percent(13 / 9_000_000)).toBe('<\u202f0.1\u202f%');
+    expect(percent(0.001)).toBe('0.1\u202f%');
     expect(percent(1)).toBe('100\u202f%');
   });
 

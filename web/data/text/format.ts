@@ -137,11 +137,12 @@ export function rate(perSecond: number): string {
   return perSecond < 9.95 ? decimal(perSecond, 1) : count(perSecond);
 }
 
-/** Never rounds up to 100 or down to 0. */
+/** Never rounds up to 100 or down to 0, and does not overstate a tiny share. */
 export function percent(share: number): string {
   if (share >= 1) return '100\u202f%';
   if (share <= 0) return '0\u202f%';
-  return `${decimal(Math.min(99.9, Math.max(0.1, share * 100)), 1)}\u202f%`;
+  if (share < 0.001) return `<\u202f${decimal(0.1, 1)}\u202f%`;
+  return `${decimal(Math.min(99.9, share * 100), 1)}\u202f%`;
 }
 
 /** Items [first, end): '#17', '#120 – 239'. */
