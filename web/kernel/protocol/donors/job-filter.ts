@@ -1,11 +1,11 @@
 // Applies the donor's choice of which jobs to run. The donor's own jobs bypass the lists. Pure.
-import type { IdentityId } from '../../../lib/ids.ts';
-import { itemCopies } from '../../../limits.ts';
-import { largeItemBytesOf } from '../../../protocol/jobs/job-manifest.ts';
-import { mathFingerprint } from '../../../lib/verification/math-fingerprint.ts';
-import type { JobSummary } from '../../../protocol/contracts/ledger.ts';
-import type { Limits } from '../../../protocol/contracts/resources.ts';
-import type { ExclusionCode } from '../../../protocol/donors/job-exclusions.ts';
+import type { IdentityId } from '../../lib/ids.ts';
+import { itemCopies } from '../../limits.ts';
+import { largeItemBytesOf } from '../jobs/job-manifest.ts';
+import { mathFingerprint } from '../../lib/verification/math-fingerprint.ts';
+import type { JobSummary } from '../contracts/ledger.ts';
+import type { Limits } from '../contracts/resources.ts';
+import type { ExclusionCode } from './job-exclusions.ts';
 
 export type JobFilter = Pick<Limits, 'jobs' | 'follow' | 'never' | 'memoryMiB'>;
 
