@@ -1,7 +1,6 @@
-// Adds to an invitation's terms what Safari can run, and which browser would do better.
+// Adds to the terms of a consent what Safari can run, and which browser would do better.
 import { betterBrowsers, useWasmSupport, type WasmSupport } from '../shell/wasm-support.ts';
-
-type Terms = readonly (readonly [subject: string, promise: string])[];
+import type { Terms } from './terms.ts';
 
 const runs: Readonly<Record<WasmSupport, () => string>> = {
   testing: () => 'JavaScript. Checking whether this browser can also run Python …',

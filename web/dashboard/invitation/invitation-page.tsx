@@ -14,7 +14,7 @@ import type { Invitation } from '../sources/profile-source.ts';
 import { CauseClaim } from '../components/cause-claim.tsx';
 import { NameField } from './name-field.tsx';
 import { ReplacedLinkNotice } from './replaced-link-notice.tsx';
-import { useBrowserTerms } from './browser-terms.ts';
+import { TermsList } from './terms-list.tsx';
 import { termsOf } from './terms.ts';
 
 export function InvitationPage({ invitation }: { invitation: Invitation }) {
@@ -28,7 +28,6 @@ export function InvitationPage({ invitation }: { invitation: Invitation }) {
     await profile.moveTo(network, answer);
   };
   const mainAnswer = inUse ? 'in-use' : 'idle';
-  const terms = useBrowserTerms(network.network, termsOf(invitation));
   const button = (label: string, className: string, answer?: InviteAnswer) => (
     <button
       type="button"
@@ -60,14 +59,7 @@ export function InvitationPage({ invitation }: { invitation: Invitation }) {
           They cannot see your files or other pages. You install nothing, and closing the tab stops
           it.
         </p>
-        <dl className="terms">
-          {terms.map(([subject, promise]) => (
-            <div key={subject}>
-              <dt>{subject}</dt>
-              <dd>{promise}</dd>
-            </div>
-          ))}
-        </dl>
+        <TermsList terms={termsOf(invitation)} network={network.network} />
         <AboutSite />
         {isNewcomer ? null : (
           <Notice tone="dusk">

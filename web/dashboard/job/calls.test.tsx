@@ -70,6 +70,7 @@ test("a sharded pool's page counts all its donors after their records are releas
   await net.clock.advance(240_000);
 
   const page = openPage(net, await net.join('viewer', false), `/jobs/${job.id}`);
+  await page.expand('Details');
   await page.expand('Run details');
   const card = page.part('region', 'Throughput and peers');
   for (const { name, items } of contributors) await card.shows(new RegExp(`${name}\\D*${items}`));

@@ -1,9 +1,10 @@
-// The page of one job. Its cards are in the subfolders.
+// The page of one job. Its cards are in the subfolders. A visitor sees it as a project's page, which
+// offers to help and folds the details away.
 import { useMemo } from 'react';
 import { hasEnded } from '../../kernel/lib/jobs/terminal-states.ts';
 import { isChecked, isVoted } from '../../kernel/protocol/jobs/job-manifest.ts';
 import type { Job, Span } from '../../client/api/types.ts';
-import { isHex64 } from '../../kernel/lib/ids.ts';
+import { identityId, isHex64 } from '../../kernel/lib/ids.ts';
 import { FirstJobNextSteps } from './first-job-next-steps.tsx';
 import { JobsBreadcrumb } from '../components/jobs-breadcrumb.tsx';
 import { EmptyState, JobStateBadge, Skeleton } from '../components/widgets.tsx';
@@ -45,6 +46,10 @@ import { TimelineCard } from '../timeline/timeline-card.tsx';
 import { AnomaliesCard } from '../usage/anomalies-card.tsx';
 import { StatementCard } from '../usage/statement-card.tsx';
 import { InputNotes } from './status/input-notes.tsx';
+import { CollapsibleCard } from '../components/collapsible-card.tsx';
+import { HelpCard } from './project/help-card.tsx';
+import { HelpersCard } from './project/helpers-card.tsx';
+import { ProjectPurpose } from './project/project-purpose.tsx';
 import { hasLocalWork } from '../../kernel/lib/jobs/item-counts.ts';
 
 export function JobPage({ id }: { id: string }) {
@@ -146,6 +151,7 @@ function FoundJob({ job }: { job: Job }) {
   const isSharded = summary?.sharding !== undefined;
   const picture = usePictureSize(job, overview);
   const mine = job.submitter === own;
+  const isVisitor = own !== undefined && !mine;
   const ended = hasEnded(job);
   const statusOf = useDisplayStatus(summary === undefined ? [] : [summary]);
   const storedBytes = useStorageUse(mine && ended && isEvictable(summary?.release))?.jobs[job.id];
@@ -216,46 +222,8 @@ function FoundJob({ job }: { job: Job }) {
       )}
     </section>
   );
-  return (
+  const checkCards = (
     <>
-      <div className="page-head">
-        <div>
-          <JobsBreadcrumb />
-          <div className="title-line">
-            <Heading
-              title={shown === null ? job.name : `${job.name} (${formatDisplayState(shown)})`}
-            >
-              {job.name}
-            </Heading>
-            {shown === null ? null : <JobStateBadge shown={shown} />}
-          </div>
-          <JobFacts job={job} summary={summary} mine={mine} />
-          <Purpose manifest={manifest} />
-        </div>
-        <JobActions job={job} mine={mine} />
-      </div>
-      <FirstJobNextSteps job={job} />
-      <InputNotes job={job} />
-      {isLoading ? null : (
-        <StatusNotice
-          job={job}
-          mine={mine}
-          waitsFor={idle && status !== null ? formatWaitingMachines(status) : ''}
-        />
-      )}
-      {picture === null ? (
-        progressCard
-      ) : (
-        <div className="job-middle">
-          <div className="job-column">
-            <TiledPicture key={resultsKey} job={job} spans={spans} {...picture} />
-          </div>
-          <div className="job-column">
-            {progressCard}
-            {hasOutcomes ? donorsCard : null}
-          </div>
-        </div>
-      )}
       <LongItemsCard
         job={job}
         status={status}
@@ -267,19 +235,21 @@ function FoundJob({ job }: { job: Job }) {
       {summary === undefined ? null : (
         <AuditCard summary={summary} checks={overview?.checks} own={own} />
       )}
-      {mine && job.open && job.state !== 'uploading' && !isJobOfCalls(summary) ? (
-        <AppendInputCard job={job} />
-      ) : null}
-      {picture === null && job.hasReduce && isDone ? <ReduceCard job={job} mine={mine} /> : null}
+    </>
+  );
+  const workCards = (
+    <>
+      {picture !== null && isVisitor && hasOutcomes ? donorsCard : null}
       {picture !== null || isDone ? null : (
         <div className="job-middle">
           <div className="job-column">{itemsCard}</div>
           <div className="job-column">{donorsCard}</div>
         </div>
       )}
-      {overview === null ? null : <FailuresCard job={job} overview={overview} mine={mine} />}
-      <AnomaliesCard of={job} />
-      {hasOutcomes ? <ResultsCard job={job} store={results} /> : null}
+    </>
+  );
+  const recordCards = (
+    <>
       {hasOutcomes ? (
         <TimelineCard
           key={job.id}
@@ -301,6 +271,74 @@ function FoundJob({ job }: { job: Job }) {
       {job.state === 'uploading' ? null : <StatementCard of={job.id} />}
       <SourceCard job={job} summary={summary} />
       <StorageCard job={job} mine={mine} />
+    </>
+  );
+  return (
+    <>
+      <div className="page-head">
+        <div>
+          <JobsBreadcrumb />
+          <div className="title-line">
+            <Heading
+              title={shown === null ? job.name : `${job.name} (${formatDisplayState(shown)})`}
+            >
+              {job.name}
+            </Heading>
+            {shown === null ? null : <JobStateBadge shown={shown} />}
+          </div>
+          <JobFacts job={job} summary={summary} mine={mine} />
+          {isVisitor ? <ProjectPurpose manifest={manifest} /> : <Purpose manifest={manifest} />}
+        </div>
+        <JobActions job={job} mine={mine} />
+      </div>
+      {isVisitor && summary !== undefined ? (
+        <HelpCard job={summary} self={identityId(own)} />
+      ) : null}
+      <FirstJobNextSteps job={job} />
+      <InputNotes job={job} />
+      {isLoading ? null : (
+        <StatusNotice
+          job={job}
+          mine={mine}
+          waitsFor={idle && status !== null ? formatWaitingMachines(status) : ''}
+        />
+      )}
+      {picture === null ? (
+        progressCard
+      ) : (
+        <div className="job-middle">
+          <div className="job-column">
+            <TiledPicture key={resultsKey} job={job} spans={spans} {...picture} />
+          </div>
+          <div className="job-column">
+            {progressCard}
+            {hasOutcomes && !isVisitor ? donorsCard : null}
+          </div>
+        </div>
+      )}
+      {isVisitor ? null : checkCards}
+      {mine && job.open && job.state !== 'uploading' && !isJobOfCalls(summary) ? (
+        <AppendInputCard job={job} />
+      ) : null}
+      {picture === null && job.hasReduce && isDone ? <ReduceCard job={job} mine={mine} /> : null}
+      {isVisitor ? (
+        <HelpersCard job={job} overview={isLoading ? null : overview} self={own} />
+      ) : (
+        workCards
+      )}
+      {overview === null ? null : <FailuresCard job={job} overview={overview} mine={mine} />}
+      {isVisitor ? null : <AnomaliesCard of={job} />}
+      {hasOutcomes ? <ResultsCard job={job} store={results} /> : null}
+      {isVisitor ? (
+        <CollapsibleCard title="Details" note="items, checks, logs, code and storage">
+          {checkCards}
+          {workCards}
+          <AnomaliesCard of={job} />
+          {recordCards}
+        </CollapsibleCard>
+      ) : (
+        recordCards
+      )}
     </>
   );
 }

@@ -75,6 +75,7 @@ test('results that this tab has read are not called unreadable when their holder
   const holders = [...net.tabs];
   const page = openPage(net, await net.join('visitor', false), `/jobs/${job.id}`);
   await page.part('table', 'Results').find('cell', '21');
+  await page.expand('Details');
   await net.kill(holders);
   const card = page.part('region', 'Result storage');
   await card.shows('No copy is online');

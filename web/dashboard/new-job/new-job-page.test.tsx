@@ -272,6 +272,7 @@ test('typed code is submitted once, shown to others as it runs, and cloned as wr
   for (const text of [code, reduce, module]) await page.shows(text);
 
   const other = openPage(net, net.tabs[1]!, `/jobs/${id}`);
+  await other.expand('Details');
   await other.expand('Code and arguments');
   await other.shows(/\(word +\) => word;\s*This is the JavaScript that runs/);
   await other.stopsShowing(/sourceMappingURL|: string/);

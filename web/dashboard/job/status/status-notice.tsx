@@ -110,11 +110,6 @@ export function StatusNotice({
             : ''}
         </p>
         {waiting.remedy === 'anyway' ? <ComputeAnywayButton job={job.id} /> : null}
-        {waiting.remedy === 'donate' ? (
-          <Link to="/" className="btn small ghost">
-            Help as a donor
-          </Link>
-        ) : null}
       </div>
     </Notice>
   );

@@ -71,7 +71,7 @@ describe('the waiting reason', () => {
     expect(of({ resources: off, donors: 1, waitsFor: '1 machine: on battery.' })?.remedy).toBe(
       'anyway',
     );
-    expect(of({ resources: off, mine: false })?.remedy).toBe('donate');
+    expect(of({ resources: off, mine: false })?.remedy).toBeNull();
     expect(of({ resources: { ...held('other-tab'), donating: false } })).toMatchObject({
       remedy: null,
     });

@@ -7,8 +7,8 @@ import { isWaitingFor } from '../../../kernel/lib/jobs/activity.ts';
 import { plural } from '../../../data/text/format.ts';
 import { inPageTerms } from '../../formatting/page-terms.ts';
 
-/** 'anyway': this machine could compute its user's job at once. 'donate': it is someone else's. */
-export type WaitingRemedy = 'donate' | 'anyway' | null;
+/** 'anyway': this machine could compute its user's job at once. */
+export type WaitingRemedy = 'anyway' | null;
 
 export interface WaitingReason {
   readonly message: string;
@@ -80,13 +80,7 @@ export function waitingReasonOf({
   if (job.state === 'paused' || (left === 0 && !awaitsAudit && !lacksVoter) || resources === null)
     return own;
   const { donating, reason } = resources;
-  const remedy: WaitingRemedy = !canComputeAnyway(resources)
-    ? null
-    : mine
-      ? 'anyway'
-      : donating
-        ? null
-        : 'donate';
+  const remedy: WaitingRemedy = mine && canComputeAnyway(resources) ? 'anyway' : null;
   if (awaitsAudit)
     return {
       message: 'Before you get the results, this machine has to recompute a random sample of them.',
