@@ -8,7 +8,7 @@ import { DiscardNotice } from './donate/memory-saver-notices.tsx';
 import { DepsContext, useSnapshot, type DashboardDeps } from './shell/deps.ts';
 import { isHeadless, onceHeadless } from './shell/headless.ts';
 import { ComputingHereNotice } from './job/actions/compute-anyway.tsx';
-import { notifyWhenDone } from './job/actions/notify-when-done.ts';
+import { showJobAlerts } from './job/actions/job-notifications.ts';
 import { keepFocus } from './shell/keep-focus.ts';
 import { lazyPage } from './shell/lazy-page.tsx';
 import { PageBoundary } from './shell/page-boundary.tsx';
@@ -54,7 +54,7 @@ const OperatorPage = lazyPage(
  * none of which has to be ready yet.
  */
 export function mountDashboard(container: HTMLElement, deps: DashboardDeps): Root {
-  notifyWhenDone(deps.snapshots, navigate);
+  showJobAlerts(deps, navigate);
   confirmCloseWithUnsentWork(deps);
   showStateInTitle(deps.snapshots);
   const root = createRoot(container);

@@ -1,5 +1,5 @@
-// The tab's title: what the machine is doing, then the page's name. The state comes first
-// because a narrow tab shows little else.
+// The tab's title: news of a job, what the machine is doing, then the page's name. The name comes
+// last because a narrow tab shows only the start.
 import type { DashboardSnapshot, SnapshotStore } from '../snapshot-store.ts';
 import { donorWorkOf, type DonorWork } from '../sources/donor-work.ts';
 
@@ -10,11 +10,11 @@ const labels: Readonly<Record<Exclude<DonorWork, 'none'>, string>> = {
   preparing: 'Between parts',
 };
 
-const title = { state: '', page: '' };
+const title = { alert: '', alertJob: '', state: '', page: '' };
 
 function update(change: Partial<typeof title>): void {
-  const { state, page } = Object.assign(title, change);
-  document.title = [state, page, 'Lull'].filter((part) => part !== '').join(' · ');
+  const { alert, state, page } = Object.assign(title, change);
+  document.title = [alert, state, page, 'Lull'].filter((part) => part !== '').join(' · ');
 }
 
 function stateOf({ resources, running, runsApp }: DashboardSnapshot): string {
@@ -30,6 +30,15 @@ function stateOf({ resources, running, runsApp }: DashboardSnapshot): string {
 }
 
 export const setPageTitle = (page: string): void => update({ page });
+
+/** Shows news of a job until the user looks at the tab. An empty `alert` withdraws that job's. */
+export function showAlertInTitle(job: string, alert: string): void {
+  if (!document.hidden || (alert === '' && job !== title.alertJob)) return;
+  update({ alert, alertJob: job });
+  document.addEventListener('visibilitychange', clearAlert, { once: true });
+}
+
+const clearAlert = (): void => update({ alert: '' });
 
 /** Subscribes directly, because React may not render in a hidden tab. */
 export function showStateInTitle(snapshots: SnapshotStore): void {

@@ -13,7 +13,7 @@ import { navigate } from '../../shell/router.tsx';
 import { Notice } from '../../shell/shell.tsx';
 import { hasReleasedResults, isJobOfCalls } from '../calls.ts';
 import { downloadResults, isPartial, type DownloadKind } from '../results/download-results.ts';
-import { jobNotifications, type NotifyState } from './notify-when-done.ts';
+import { jobNotifications, type NotifyState } from './job-notifications.ts';
 import { PriorityField } from './priority-field.tsx';
 import { canBeInput, ResultsAsInput } from './results-as-input.tsx';
 import { ShareJob } from './share-job.tsx';
@@ -248,7 +248,7 @@ function MoreMenu({
             />{' '}
             {notifyState === 'refused'
               ? 'Notifications are blocked in this browser'
-              : 'Notify me when the job ends'}
+              : 'Notify me when the job ends or stalls'}
           </label>
         ) : null}
         {layout.open ? <PriorityField job={job} /> : null}
