@@ -4,7 +4,7 @@ import { expect, onTestFinished, test } from 'vitest';
 import { issueCertificate } from '../lan/issue-certificate.ts';
 import { loopbackProxy } from '../testing/loopback-proxy.ts';
 import { serverUnderTest } from '../testing/server-under-test.ts';
-import { getThrough, proxyFor } from './outbound-proxy.ts';
+import { sendThrough, proxyFor } from './outbound-proxy.ts';
 
 test.each([
   ['https://a.test', { HTTPS_PROXY: 'http://p:1', HTTP_PROXY: 'http://q' }, 'http://p:1/'],
@@ -45,7 +45,7 @@ test('https is tunnelled, and the certificate must match the requested host', as
   onTestFinished(() => server.close());
   const proxy = await loopbackProxy(server.port);
   const get = (host: string) =>
-    getThrough(new URL(proxy.url), new URL(`https://${host}:${server.port}/health`), {
+    sendThrough(new URL(proxy.url), new URL(`https://${host}:${server.port}/health`), {
       ca: pem,
       signal: new AbortController().signal,
     });
@@ -67,7 +67,7 @@ test('the password reaches the proxy, and a request to a silent proxy can be abo
   onTestFinished(() => void proxy.close());
   const host = `127.0.0.1:${(proxy.address() as AddressInfo).port}`;
   await expect(
-    getThrough(new URL(`http://ada:p%40ss@${host}`), new URL(`https://${host}`), {
+    sendThrough(new URL(`http://ada:p%40ss@${host}`), new URL(`https://${host}`), {
       signal: request.signal,
     }),
   ).rejects.toThrow('aborted');

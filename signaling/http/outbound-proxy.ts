@@ -42,16 +42,21 @@ export async function tunnelAgent(proxy: URL, signal?: AbortSignal): Promise<Age
   return new HttpsProxyAgent(proxy, { signal });
 }
 
-/** A GET request on a connection of its own. It follows no redirects. */
-export async function getThrough(
+/** A request on a connection of its own, by default a GET. It follows no redirects. */
+export async function sendThrough(
   proxy: URL | undefined,
   url: URL,
   options: RequestOptions & { readonly signal: AbortSignal },
+  body?: string,
 ): Promise<IncomingMessage> {
-  const { get } = await (url.protocol === 'https:' ? import('node:https') : import('node:http'));
+  const { request } = await (url.protocol === 'https:'
+    ? import('node:https')
+    : import('node:http'));
   const route = proxy ? await proxyOptions(proxy, url, options.signal) : { agent: false };
   return new Promise((resolve, reject) =>
-    get(url, { ...options, ...route }, resolve).on('error', reject),
+    request(url, { ...options, ...route }, resolve)
+      .on('error', reject)
+      .end(body),
   );
 }
 

@@ -6,7 +6,7 @@ import {
   type RequestOptions,
 } from '../../web/data/http/resumable-download.ts';
 import type { Refusal } from '../../web/data/packages/registry-protocol.ts';
-import { getThrough, isCompressed, toResponse } from './outbound-proxy.ts';
+import { sendThrough, isCompressed, toResponse } from './outbound-proxy.ts';
 
 const redirectsMax = 20;
 const brokenConnection = /^(?:ECONNRESET|EPIPE|ETIMEDOUT)$/;
@@ -112,7 +112,7 @@ export class Upstream {
       ...this.options.headers,
       ...options.headers,
     };
-    const response = await getThrough(proxyFor(url), url, { ...options, headers });
+    const response = await sendThrough(proxyFor(url), url, { ...options, headers });
     const status = response.statusCode!;
     if (status === 200 || status === 206) return response;
     response.destroy();

@@ -9,7 +9,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { afterEach, beforeEach, expect, onTestFinished, test } from 'vitest';
-import { getThrough } from '../http/outbound-proxy.ts';
+import { sendThrough } from '../http/outbound-proxy.ts';
 import { lanAddresses } from './lan-address.ts';
 import { authorityOf, loadOrCreateLanCertificate } from './lan-certificate.ts';
 import { setUpLan, formatLanInstructions } from './lan-setup.ts';
@@ -168,7 +168,7 @@ test('offers a CA that certifies only this site, and whose key is not saved', as
   onTestFinished(() => server.close());
   const url = new URL(`https://127.0.0.1:${server.port}/lull.crt`);
   expect(formatLanInstructions(lan, url.origin, false)).toContain(url.href);
-  const response = await getThrough(undefined, url, {
+  const response = await sendThrough(undefined, url, {
     ca: lan.options.authority,
     signal: new AbortController().signal,
   });

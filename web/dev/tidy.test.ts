@@ -214,6 +214,7 @@ const layers: readonly {
     uses: [
       'lib',
       'values',
+      'runtime',
       'text',
       'protocol',
       'platform',

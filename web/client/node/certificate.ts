@@ -3,7 +3,7 @@
 import { X509Certificate } from 'node:crypto';
 import { readFile } from 'node:fs/promises';
 import type { TLSSocket } from 'node:tls';
-import { getThrough } from '../../../signaling/http/outbound-proxy.ts';
+import { sendThrough } from '../../../signaling/http/outbound-proxy.ts';
 import { defaultCertificateFile } from '../../../signaling/lan/lan-certificate.ts';
 import { LullError } from '../sdk/errors.ts';
 import type { Environment } from './folders.ts';
@@ -47,7 +47,7 @@ function anchorsOf(certificate: X509Certificate): X509Certificate[] {
 
 /** The connection is unverified, so the response is discarded. */
 async function fetchCertificate(url: URL, proxy: URL | undefined): Promise<X509Certificate> {
-  const response = await getThrough(proxy, url, {
+  const response = await sendThrough(proxy, url, {
     rejectUnauthorized: false,
     signal: AbortSignal.timeout(handshakeMsMax),
   });

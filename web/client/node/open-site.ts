@@ -31,7 +31,7 @@ const selfSigned = new Set([
 ]);
 
 /** A site without a domain name is on this machine or its network, beyond a proxy's reach. */
-const isLocal = (url: URL): boolean =>
+export const isLocal = (url: URL): boolean =>
   isIP(hostOf(url)) !== 0 || /^[^.]+$|\.local(?:host)?$/.test(url.hostname);
 
 /** A proxy for the Internet often refuses an intranet site's port, so the direct route goes first. */

@@ -1,6 +1,6 @@
 // Parses site addresses and invite links, and makes requests that can trust a self-signed
 // certificate.
-import { getThrough, toResponse } from '../../../signaling/http/outbound-proxy.ts';
+import { sendThrough, toResponse } from '../../../signaling/http/outbound-proxy.ts';
 import { webDigest } from '../../adapters/profile/web-crypto.ts';
 import { bytesOfHex } from '../../kernel/lib/bytes/bytes.ts';
 import {
@@ -58,7 +58,7 @@ export const trustOptions = ({ certificate }: SiteAddress) =>
 export function siteFetch(address: SiteAddress) {
   return async (path: string, { signal, headers }: RequestInit = {}): Promise<Response> =>
     toResponse(
-      await getThrough(address.proxy, new URL(path, address.origin), {
+      await sendThrough(address.proxy, new URL(path, address.origin), {
         ...trustOptions(address),
         headers: { ...(await memberHeaders(address)), ...Object.fromEntries(new Headers(headers)) },
         signal: signal ?? AbortSignal.timeout(requestMsMax),

@@ -1,5 +1,6 @@
 // Defines `lull share`.
 import { parseIntegerArgument, UsageError, type CommandDefinition } from './definition.ts';
+import { notifySettingsOf } from './notify-flags.ts';
 import { invitationFlags, invitationOf, parsePublicUrl, type Invitation } from './site.ts';
 import { storeFlags, storeSettingsOf, type StoreSettings } from './store.ts';
 
@@ -49,7 +50,9 @@ export const share: CommandDefinition<ShareCommand> = {
     },
     Invitation: invitationFlags,
   },
-  parse({ words: [word], flags }) {
+  parse(invocation) {
+    const { flags } = invocation;
+    const [word] = invocation.words;
     if (word !== undefined)
       throw new UsageError(
         `Unexpected argument "${word}": lull share takes only options.${flags.has('tunnel') ? " Put the tunnel's command in quotes." : ''}`,
@@ -67,6 +70,7 @@ export const share: CommandDefinition<ShareCommand> = {
       tunnel: tunnel === undefined ? undefined : wordsOf(tunnel),
       publicUrl: address === undefined ? undefined : parsePublicUrl(address),
       ...storeSettingsOf(flags),
+      notify: notifySettingsOf(invocation),
       invitation: invitationOf(flags),
     };
   },

@@ -7,6 +7,7 @@ import {
   type Cause,
 } from '../../kernel/lib/identity/invite-link.ts';
 import { UsageError, type CommandDefinition, type Flags } from './definition.ts';
+import { notifySettingsOf } from './notify-flags.ts';
 import { storeFlags, storeSettingsOf, type StoreSettings } from './store.ts';
 
 export interface ServeCommand {
@@ -59,7 +60,7 @@ export const start: CommandDefinition<ServeCommand> = {
     },
     Store: {
       '--store':
-        "Also store the public network's jobs, files and results on disk, as lull store does.",
+        "Also store the public network's jobs, files and results on disk, as lull store does. --notify and LULL_NOTIFY imply this.",
       '--private':
         'Serve only a private network, store it on disk, and print its invite link, which is the same at every start. This server then knows its key.',
       '--invite': 'The same as --private.',
@@ -67,7 +68,8 @@ export const start: CommandDefinition<ServeCommand> = {
     },
     Invitation: invitationFlags,
   },
-  parse({ words, flags, ignore }) {
+  parse(invocation) {
+    const { words, flags, ignore } = invocation;
     if (words.length > 0)
       throw new UsageError(`Unexpected argument "${words[0]}": lull start takes only options.`);
     const [lan, address] = [flags.has('lan'), flags.last('public')];
@@ -76,9 +78,11 @@ export const start: CommandDefinition<ServeCommand> = {
     const isPrivate = flags.has('private') || flags.has('invite');
     if (isPrivate) ignore(['store'], 'on a private site, which has no public network');
     else ignore(['from', 'purpose', 'name'], 'without --private');
-    const hasStore = isPrivate || flags.has('store') || publicUrl !== undefined;
+    const notify = notifySettingsOf(invocation);
+    const hasStore =
+      isPrivate || flags.has('store') || publicUrl !== undefined || notify !== undefined;
     if (!hasStore) ignore(['directory', 'quota'], 'without --store');
-    const store = hasStore ? storeSettingsOf(flags) : undefined;
+    const store = hasStore ? { ...storeSettingsOf(flags), notify } : undefined;
     const [port, invitation] = [flags.last('port'), invitationOf(flags)];
     return { kind: 'start', port, lan, publicUrl, store, isPrivate, invitation };
   },

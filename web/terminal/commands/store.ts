@@ -1,4 +1,5 @@
 // Defines `lull store`, and the flags that it shares with `lull start --store`.
+import type { NotifySettings } from '../../client/node/notify/start-notifier.ts';
 import { defaultSiteUrl } from '../../client/node/site.ts';
 import {
   parseIntegerArgument,
@@ -6,12 +7,14 @@ import {
   type CommandDefinition,
   type Flags,
 } from './definition.ts';
+import { notifyFlags, notifySettingsOf } from './notify-flags.ts';
 import { parseSiteFlags, urlFlag } from './site-flags.ts';
 
 export interface StoreSettings {
   /** Undefined for the default, which depends on the site and the network. */
   readonly directory: string | undefined;
   readonly quotaMiB: number;
+  readonly notify?: NotifySettings | undefined;
 }
 
 export interface StoreCommand extends StoreSettings {
@@ -25,6 +28,7 @@ export const storeFlags = {
   '--directory <folder>':
     'Where the data is stored; created if missing. Default: a folder under lull/stores in the data folder.',
   '--quota <MiB>': `Maximum disk space for files, inputs and results. Default: ${quotaMiBDefault}.`,
+  ...notifyFlags,
 };
 
 /** @throws UsageError */
@@ -56,6 +60,7 @@ export const store: CommandDefinition<StoreCommand> = {
       kind: 'store',
       url: parseSiteFlags(invocation).url ?? defaultSiteUrl,
       ...storeSettingsOf(invocation.flags),
+      notify: notifySettingsOf(invocation),
     };
   },
 };

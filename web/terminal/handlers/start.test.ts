@@ -108,3 +108,23 @@ test.each([
 ])('refuses --public %j', (args, message) => {
   expect(() => parseArguments(['start', '--public', ...args], {})).toThrow(message);
 });
+
+const notify = '--notify=http://127.0.0.1:1/secret';
+const owner = 'ab'.repeat(32);
+test.each([
+  [[], 'all'],
+  [['--public=https://lull.test'], undefined],
+  [['--public=https://lull.test', `--notify-for=${owner}`], [owner]],
+])('--notify with %j reports the jobs of %j', async (args, owners) => {
+  const { warnings, ...task } = await start([notify, ...args]);
+  expect(task.alertsFor).toEqual(owners);
+  expect(warnings.includes('Add --notify-for')).toBe(owners === undefined);
+  expect(JSON.stringify(task) + warnings).not.toContain('secret');
+});
+
+test('a malformed address or owner is refused, without repeating the address', () => {
+  expect(() => parseArguments(['share'], { LULL_NOTIFY: 'ntfy.test/secret' })).toThrow(
+    /^LULL_NOTIFY must be an address(?!.*secret)/,
+  );
+  expect(() => parseArguments(['store', notify, '--notify-for=Ada'], {})).toThrow('64 hex digits');
+});

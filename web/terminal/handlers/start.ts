@@ -52,7 +52,10 @@ export async function runSite(command: ServeCommand, context: CommandContext): P
   const checked = isPrivate ? '"<the invite link>"' : publicUrl;
   if (site !== undefined) console.log(`Check the site with: npx lull doctor ${checked}`);
 
-  const keepStore = async (folder: string, { directory: named, quotaMiB }: StoreSettings) => {
+  const keepStore = async (
+    folder: string,
+    { directory: named, quotaMiB, notify }: StoreSettings,
+  ) => {
     if (named === undefined) await copySiteKey(folder, env);
     // The server's own certificate is valid only for the public name.
     const address = parseSiteUrl(site?.isBehindProxy === false ? publicUrl! : server.url);
@@ -68,6 +71,7 @@ export async function runSite(command: ServeCommand, context: CommandContext): P
     const options = {
       folder: isPrivate ? privateFolder(folder) : folder,
       quotaMiB,
+      notify,
       publicUrl,
       onLocked: async () => {
         await labelFolder(folder, address, identity?.id);

@@ -5,6 +5,7 @@ import { backoffMs } from '../../kernel/lib/async/backoff.ts';
 import { checkSiteVersion } from '../../client/node/version.ts';
 import { storesFolder } from '../../client/node/folders.ts';
 import { findNetworkFolder, labelFolder } from '../../client/node/network-folder.ts';
+import { startNotifier, type NotifySettings } from '../../client/node/notify/start-notifier.ts';
 import type { OpenedSite } from '../../client/node/open-site.ts';
 import { fetchSiteId } from '../../client/node/site-identity.ts';
 import { parseSiteUrl } from '../../client/node/site.ts';
@@ -30,6 +31,9 @@ interface StoreOptions {
   readonly quotaMiB: number;
   /** The address at which other machines reach the site. */
   readonly publicUrl?: string | undefined;
+  readonly notify?: NotifySettings | undefined;
+  /** Returns the address that notifications link to, if it is not always `publicUrl`. */
+  readonly linkOrigin?: () => string;
   /** Called when the store has locked its folder. Until then, another site could adopt it. */
   readonly onLocked: () => Promise<void>;
   /** Whether to say nothing when the store has joined. */
@@ -41,7 +45,7 @@ interface StoreOptions {
 
 /** @throws LullError if the store cannot be started */
 export async function runStore(
-  { url, directory, quotaMiB }: StoreCommand,
+  { url, directory, quotaMiB, notify }: StoreCommand,
   context: CommandContext,
 ): Promise<number> {
   const opened = await waitForSite(parseSiteUrl(url), context);
@@ -53,7 +57,7 @@ export async function runStore(
   );
   const onLocked = async () =>
     directory === undefined ? labelFolder(folder, address, siteId) : undefined;
-  await superviseStore(opened, { folder, quotaMiB, onLocked }, context);
+  await superviseStore(opened, { folder, quotaMiB, notify, onLocked }, context);
   return context.signal.aborted ? exitCodes.success : exitCodes.failed;
 }
 
@@ -67,6 +71,8 @@ export async function superviseStore(
     folder,
     quotaMiB,
     publicUrl = opened.address.origin,
+    notify,
+    linkOrigin = () => publicUrl,
     isQuiet = false,
     onLocked,
     onJoined,
@@ -98,10 +104,13 @@ export async function superviseStore(
     last = status;
   };
   const network = address.networkKey === null ? publicUrl : `a private network of ${publicUrl}`;
+  const notifier =
+    notify && (await startNotifier(notify, opened, { linkOrigin, env: context.env, report }));
   const onEvent = (event: StoreEvent) => {
     if (event.kind === 'opened') void onLocked();
     else if (event.kind === 'status') update(event.status);
     else if (event.kind === 'warning') report(event.message);
+    else if (event.kind === 'alert') notifier?.add(event.alert);
     else if (event.kind === 'names') onNames?.(event.names);
     else {
       onJoined?.(event.identity);
@@ -112,21 +121,28 @@ export async function superviseStore(
     }
   };
 
-  for (let attempt = 1; !signal.aborted; attempt++) {
-    try {
-      await runStoreProcess({ kind: 'serve', folder, address, site, quotaMiB }, signal, onEvent);
-      if (!signal.aborted)
-        throw new LullError(
-          'refused',
-          `${address.origin} now runs another version of Lull. Upgrade this store to match.`,
-        );
-    } catch (error) {
-      if (!(error instanceof StoreError)) throw error;
-      const status = isDiskFull(folder) ? diskFull : { state: error.state, reason: error.message };
-      update(status);
-      if (status.state === 'damaged') return;
+  const task = { folder, address, site, quotaMiB, alertsFor: notifier?.owners };
+  try {
+    for (let attempt = 1; !signal.aborted; attempt++) {
+      try {
+        await runStoreProcess({ kind: 'serve', ...task }, signal, onEvent);
+        if (!signal.aborted)
+          throw new LullError(
+            'refused',
+            `${address.origin} now runs another version of Lull. Upgrade this store to match.`,
+          );
+      } catch (error) {
+        if (!(error instanceof StoreError)) throw error;
+        const status = isDiskFull(folder)
+          ? diskFull
+          : { state: error.state, reason: error.message };
+        update(status);
+        if (status.state === 'damaged') return;
+      }
+      const delayMs = backoffMs(attempt, restartDelayMs.first, restartDelayMs.max);
+      await pause(delayMs, undefined, { signal }).catch(() => undefined);
     }
-    const delayMs = backoffMs(attempt, restartDelayMs.first, restartDelayMs.max);
-    await pause(delayMs, undefined, { signal }).catch(() => undefined);
+  } finally {
+    notifier?.stop();
   }
 }

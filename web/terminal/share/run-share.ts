@@ -80,7 +80,9 @@ export async function runShare(command: ShareCommand, context: CommandContext): 
       {
         folder: privateFolder(folder),
         quotaMiB: command.quotaMiB,
+        notify: command.notify,
         publicUrl: server.printedUrl,
+        linkOrigin: () => tunnelOrigin ?? server.printedUrl,
         isQuiet: true,
         onLocked: () => recordOperatorFolder(folder, operator),
         onJoined: (identity) => storeIdentities.add(identity),

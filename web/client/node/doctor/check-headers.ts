@@ -1,5 +1,5 @@
 // Checks that no proxy adds a Content-Security-Policy under which donors' sandboxes cannot start.
-import { getThrough } from '../../../../signaling/http/outbound-proxy.ts';
+import { sendThrough } from '../../../../signaling/http/outbound-proxy.ts';
 import { messageOf } from '../../sdk/errors.ts';
 import { trustOptions, type SiteAddress } from '../site.ts';
 import { failed, passed, skipped, type Finding } from './finding.ts';
@@ -11,7 +11,7 @@ const blocksSandbox = /(?:default|script|worker|child)-src|frame-ancestors 'none
 export async function checkHeaders(address: SiteAddress): Promise<Finding> {
   let policies: string;
   try {
-    const response = await getThrough(address.proxy, new URL('/sandbox.html', address.origin), {
+    const response = await sendThrough(address.proxy, new URL('/sandbox.html', address.origin), {
       ...trustOptions(address),
       signal: AbortSignal.timeout(responseMsMax),
     });

@@ -1,5 +1,5 @@
 // Checks the way to a site: its certificate and redirect, or why it cannot be opened.
-import { getThrough } from '../../../../signaling/http/outbound-proxy.ts';
+import { sendThrough } from '../../../../signaling/http/outbound-proxy.ts';
 import type { SiteAddress } from '../site.ts';
 import { failed, passed, warning, type Finding } from './finding.ts';
 import { isLoopback, type SiteFacts } from './inspect-site.ts';
@@ -75,7 +75,7 @@ export async function checkHttps(
 /** A closed port is harmless, because browsers then try https. */
 async function servesPlainHttp({ origin, proxy }: SiteAddress): Promise<boolean> {
   try {
-    const response = await getThrough(proxy, new URL(origin.replace('https:', 'http:')), {
+    const response = await sendThrough(proxy, new URL(origin.replace('https:', 'http:')), {
       signal: AbortSignal.timeout(redirectMsMax),
     });
     response.destroy();

@@ -4,7 +4,7 @@ import type { X509Certificate } from 'node:crypto';
 import { json } from 'node:stream/consumers';
 import { TLSSocket } from 'node:tls';
 import * as v from 'valibot';
-import { getThrough, hostOf } from '../../../../signaling/http/outbound-proxy.ts';
+import { sendThrough, hostOf } from '../../../../signaling/http/outbound-proxy.ts';
 import { iceUrlsOf, type OpenedSite } from '../open-site.ts';
 import { memberHeaders, trustOptions, type SiteAddress } from '../site.ts';
 import { probeOverUdp, type UdpProbe } from '../udp-probe.ts';
@@ -44,7 +44,7 @@ export async function inspectSite(opened: OpenedSite): Promise<SiteFacts> {
 }
 
 async function requestHealth(address: SiteAddress) {
-  const response = await getThrough(address.proxy, new URL('/health', address.origin), {
+  const response = await sendThrough(address.proxy, new URL('/health', address.origin), {
     ...trustOptions(address),
     headers: await memberHeaders(address),
     signal: AbortSignal.timeout(responseMsMax),

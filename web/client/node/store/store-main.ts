@@ -33,7 +33,7 @@ async function run(task: StoreTask): Promise<void> {
   }
 }
 
-async function serve({ folder, address, site, quotaMiB }: ServeTask): Promise<void> {
+async function serve({ folder, address, site, ...settings }: ServeTask): Promise<void> {
   // Through the relay alone, a store would use up the site's quota.
   await import('node-datachannel/polyfill').catch(explain);
   const { StoreNode } = await import('./store-node.ts').catch(explain);
@@ -41,7 +41,7 @@ async function serve({ folder, address, site, quotaMiB }: ServeTask): Promise<vo
   try {
     await send({ kind: 'opened' });
     const proxy = address.proxy === undefined ? undefined : new URL(address.proxy);
-    const { name, identity } = await store.join({ address: { ...address, proxy }, site }, quotaMiB);
+    const { name, identity } = await store.join({ address: { ...address, proxy }, site }, settings);
     void send({ kind: 'joined', name, identity });
     const ending = await Promise.race([once(process, 'message'), store.outdated]);
     if (ending === 'link-replaced') throw new LullError('refused', replacedLinkMessage);

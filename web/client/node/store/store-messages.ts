@@ -2,6 +2,7 @@
 // send 'stop'.
 import type { Site } from '../../../adapters/server/site-config.ts';
 import type { LullError } from '../../sdk/errors.ts';
+import type { JobAlert } from '../../api/job-alerts.ts';
 import type { SiteAddress } from '../site.ts';
 import type { StoreProblem, StoreStatus } from './store-status.ts';
 
@@ -11,6 +12,19 @@ export interface ServeTask {
   readonly address: Omit<SiteAddress, 'proxy'> & { readonly proxy: string | undefined };
   readonly site: Site;
   readonly quotaMiB: number;
+  /** The store sends no alerts without this. */
+  readonly alertsFor?: ReportedOwners | undefined;
+}
+
+/** The identities whose jobs cause alerts. */
+export type ReportedOwners = 'all' | readonly string[];
+
+export interface StoreAlert {
+  readonly kind: JobAlert['kind'];
+  readonly job: string;
+  /** The name and the detail may contain anybody's words. */
+  readonly name: string;
+  readonly detail: string;
 }
 
 export type StoreTask =
@@ -30,6 +44,7 @@ export type StoreEvent =
   | { readonly kind: 'joined'; readonly name: string; readonly identity: string }
   /** These are all the display names that the store has learned. */
   | { readonly kind: 'names'; readonly names: readonly ChosenName[] }
+  | { readonly kind: 'alert'; readonly alert: StoreAlert }
   | { readonly kind: 'status'; readonly status: StoreStatus }
   | { readonly kind: 'warning'; readonly message: string };
 

@@ -12,13 +12,15 @@ import { blocksContract } from '../../../kernel/protocol/contracts/blocks.ts';
 import { namesContract } from '../../../kernel/protocol/contracts/names.ts';
 import { blocksClient } from '../../../kernel/clients/blocks.ts';
 import { resourcesClient } from '../../../kernel/clients/resources.ts';
+import { Scope } from '../../../kernel/runtime/scope.ts';
 import { badInput } from '../../sdk/errors.ts';
 import type { OpenedSite } from '../open-site.ts';
 import { startPeer, type Peer } from '../peer/peer.ts';
 import type { SiteAddress } from '../site.ts';
 import { isCorruption } from './lmdb-database.ts';
 import { openLmdbStorage, type LmdbStorage } from './lmdb-storage.ts';
-import type { StoreEvent } from './store-messages.ts';
+import { watchAlerts } from './store-alerts.ts';
+import type { ServeTask, StoreEvent } from './store-messages.ts';
 import { diskFull, StoreError, warningThreshold, type StoreStatus } from './store-status.ts';
 
 const identityEntry = 'store node/identity';
@@ -28,10 +30,13 @@ const warnAgainMs = 600_000;
 /** Other programs can fill the disk without the store noticing. */
 const statusEveryMs = 2_000;
 
+type Settings = Pick<ServeTask, 'quotaMiB' | 'alertsFor'>;
+
 export class StoreNode {
   readonly #warnedAt = new Map<string, number>();
   readonly #storage: LmdbStorage;
   #peer: Peer | undefined;
+  #scope: Scope | undefined;
   #statusTimer: NodeJS.Timeout | undefined;
   /** When the latest refusals began. */
   #refusedAt: number | undefined;
@@ -56,8 +61,8 @@ export class StoreNode {
   }
 
   /** Resolves with the peer's name and identity once it has joined. @throws StoreError, LullError */
-  async join(opened: OpenedSite, quotaMiB: number): Promise<Peer['lull']['self']> {
-    const self = await this.#startPeer(opened, quotaMiB).catch((error: unknown) => {
+  async join(opened: OpenedSite, settings: Settings): Promise<Peer['lull']['self']> {
+    const self = await this.#startPeer(opened, settings).catch((error: unknown) => {
       const status = this.#storage.status();
       throw 'reason' in status ? new StoreError(status.state, status.reason) : error;
     });
@@ -77,11 +82,22 @@ export class StoreNode {
     this.emit({ kind: 'status', status });
   }
 
-  async #startPeer(opened: OpenedSite, quotaMiB: number): Promise<Peer['lull']['self']> {
+  async #startPeer(
+    opened: OpenedSite,
+    { quotaMiB, alertsFor }: Settings,
+  ): Promise<Peer['lull']['self']> {
     await this.#bindTo(opened.address);
     const identity = await this.#getOrSave(identityEntry, randomBytes(32).toString('hex'));
     const peer = await startPeer({ ...opened, identity, storage: this.#storage, role: 'store' });
     this.#peer = peer;
+    const scope = (this.#scope = new Scope(peer.kernel.clock));
+    // The jobs must be seen as the disk has them, or one that has ended since would count as old.
+    if (alertsFor !== undefined)
+      peer.kernel.onKernel((bus) =>
+        watchAlerts(scope, { bus, lull: peer.lull }, alertsFor, (alert) =>
+          this.emit({ kind: 'alert', alert }),
+        ),
+      );
     await peer.lull.ready;
     const bus = peer.kernel.bus();
     unwrap(await resourcesClient.setLimits(bus, { storageMiB: quotaMiB }));
@@ -116,6 +132,7 @@ export class StoreNode {
 
   async close(): Promise<void> {
     clearInterval(this.#statusTimer);
+    await this.#scope?.close();
     await this.#peer?.stop();
     this.#storage.close();
   }
