@@ -64,6 +64,8 @@ export const serviceStopMsMax = 3_000;
 export const bodyBytesMax = 4 * 1024 * 1024;
 export const buffersPerMessageMax = 64;
 export const bufferBytesMax = 64 * 1024 * 1024;
+/** A reduce step gets at most this much of encoded values. */
+export const evaluationBytesMax = 256 * 1024 * 1024;
 /** Bytes of unfinished inbound buffers on one link. */
 export const inboundBytesPerLinkMax = 128 * 1024 * 1024;
 /** The same over all links of a tab. */

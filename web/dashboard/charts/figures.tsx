@@ -1,11 +1,12 @@
 // Renders a job's results as line charts, heat maps, images, SVG drawings and tables.
-import { lazy, Suspense, useEffect, useId, useMemo, useRef } from 'react';
+import { lazy, Suspense, useContext, useEffect, useId, useMemo, useRef } from 'react';
 import { Skeleton } from '../components/widgets.tsx';
 import { fileNameOf } from '../downloads/serialize-results.ts';
 import { count } from '../../data/text/format.ts';
 import { formatExact, numberFormatFor } from '../formatting/numbers.ts';
 import { heatColourOf } from './heat-colours.ts';
 import type { PlotChartProps, PlotSeries } from './plot-chart.tsx';
+import { IsPartialContext } from './figure-saving.ts';
 import { SaveFigure } from './save-figure.tsx';
 import { scaleOf } from './scale.ts';
 import { axisLabelsOf } from './result-shapes.ts';
@@ -186,15 +187,18 @@ export function BitmapFigure({ title, width, height, rgba }: Bitmap) {
  * as its author will have assumed.
  */
 export function DrawingFigure({ title, svg }: Drawing) {
+  const isPartial = useContext(IsPartialContext);
   const named = /<title[^>]*>([^<]{1,300})/.exec(svg)?.[1];
   const address = `data:image/svg+xml;charset=utf-8,${encodeURIComponent(svg)}`;
   return (
     <figure className="drawn">
       <figcaption>
         <h3>{title}</h3>
-        <a className="sm" href={address} download={fileNameOf(title || 'drawing', 'svg')}>
-          Save as SVG
-        </a>
+        {isPartial ? null : (
+          <a className="sm" href={address} download={fileNameOf(title || 'drawing', 'svg')}>
+            Save as SVG
+          </a>
+        )}
       </figcaption>
       <img className="drawing" src={address} alt={named ?? (title || 'A drawing')} />
     </figure>

@@ -1,3 +1,5 @@
+import { useContext } from 'react';
+import { IsPartialContext } from './figure-saving.ts';
 import { save } from '../downloads/save-blob.ts';
 import { useCommand } from '../shell/deps.ts';
 import type * as FigureSvg from './figure-svg.ts';
@@ -15,6 +17,7 @@ export function SaveFigure({
   draw: (svg: typeof FigureSvg) => string;
 }) {
   const { run, busy, error } = useCommand();
+  if (useContext(IsPartialContext)) return null;
   const saveAs = async (extension: 'svg' | 'png') => {
     const svg = new Blob([draw(await import('./figure-svg.ts'))], { type: 'image/svg+xml' });
     save(extension === 'svg' ? svg : await pngOf(svg), fileNameOf(name, extension));

@@ -320,7 +320,7 @@ function FoundJob({ job }: { job: Job }) {
       {mine && job.open && job.state !== 'uploading' && !isJobOfCalls(summary) ? (
         <AppendInputCard job={job} />
       ) : null}
-      {picture === null && job.hasReduce && isDone ? <ReduceCard job={job} mine={mine} /> : null}
+      {picture === null && job.hasReduce ? <ReduceCard job={job} mine={mine} /> : null}
       {isVisitor ? (
         <HelpersCard job={job} overview={isLoading ? null : overview} self={own} />
       ) : (

@@ -3,6 +3,7 @@ import { createContext, useContext, useEffect, useState } from 'react';
 import { useStore } from 'zustand';
 import type { JobSelection, JobSummary } from '../../kernel/protocol/contracts/ledger.ts';
 import type { pythonPackages } from '../../client/sdk/runtimes/python-packages.ts';
+import type { PartialReducer } from '../../client/sdk/results/partial-reduce.ts';
 import type { BundleScript } from '../../client/bundler/page/script-bundle.ts';
 import type { Lull } from '../../client/api/types.ts';
 import type { summarizeTable } from '../../data/text/table/summary.ts';
@@ -53,6 +54,7 @@ export interface DashboardDeps {
   readonly timelines: TimelineSource;
   readonly loadHistory: (selection: JobSelection) => Promise<void>;
   readonly trials: TrialSource;
+  readonly reducer: PartialReducer;
   /** What a Python script needs, and what is missing. */
   readonly packages: typeof pythonPackages;
   /** Bundles JavaScript with its imports, in a Worker. */

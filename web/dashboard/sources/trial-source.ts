@@ -12,6 +12,7 @@ import { buffersPerMessageMax, manifestVersion, runTimeoutMs } from '../../kerne
 import { objectId } from '../../kernel/lib/ids.ts';
 import type { Runtime } from '../../kernel/lib/jobs/runtimes.ts';
 import { executorClient } from '../../kernel/clients/executor.ts';
+import { stoppable } from '../../kernel/clients/stoppable-run.ts';
 import type { OwnProgram } from '../../kernel/protocol/contracts/executor.ts';
 import { ledgerClient } from '../../kernel/clients/ledger.ts';
 import { localSettings } from '../../data/values/local-settings.ts';
@@ -195,22 +196,6 @@ async function ownProgramOf(
     ...(role === 'item' && limits?.memoryMiB !== undefined && { memoryMiB: limits.memoryMiB }),
     ...(shared.length > 0 && { shared }),
   };
-}
-
-/** Makes a request under an id, by which `signal` stops it. */
-async function stoppable<T>(
-  bus: Bus,
-  signal: AbortSignal | undefined,
-  ask: (id: string) => Promise<T>,
-): Promise<T> {
-  signal?.throwIfAborted();
-  const id = randomId();
-  const stop = () => void executorClient.stopLocalRun(bus, { id });
-  signal?.addEventListener('abort', stop);
-  const reply = await ask(id);
-  signal?.removeEventListener('abort', stop);
-  signal?.throwIfAborted();
-  return reply;
 }
 
 /** Returns a function after which nothing more is reported. */

@@ -1,5 +1,6 @@
 // The results that a rerun takes over from the job before it. Where they are gone, each item fails
 // with the reason, so that no table passes for complete.
+import type { ValueDecoder } from '../inputs/read-item-input.ts';
 import { missingResult } from '../../../data/text/csv/missing-result.ts';
 import { RangeSet } from '../../../kernel/lib/collections/range-map.ts';
 import type { Range } from '../../../kernel/protocol/schemas.ts';
@@ -7,7 +8,7 @@ import type { JobView } from './job-view.ts';
 import type { Result, StreamOptions } from '../../api/types.ts';
 import { LullError } from '../errors.ts';
 
-type FindEarlier = () => Promise<Pick<JobView, 'peek' | 'readStored'>>;
+type FindEarlier = () => Promise<Pick<JobView, 'readAvailable' | 'readStored'>>;
 
 export const isGone = (error: unknown): error is LullError =>
   error instanceof LullError && error.code === 'not-found';
@@ -28,11 +29,11 @@ export class EarlierResults {
     }
   }
 
-  async peek(from: number, max: number): Promise<Result[]> {
+  async peek(from: number, max: number, decode?: ValueDecoder): Promise<Result[]> {
     const range: Range = [from, Math.min(from + max, this.total)];
     if (this.#indicesIn(range).next().done) return [];
     try {
-      return (await (await this.find()).peek(from, max)).filter(({ index }) =>
+      return (await (await this.find()).readAvailable(from, max, decode)).filter(({ index }) =>
         this.items.has(index),
       );
     } catch (error) {

@@ -86,10 +86,10 @@ export class JobOutput {
     }
   }
 
-  async peek(from: number, max: number): Promise<Result[]> {
+  async peek(from: number, max: number, decode?: ValueDecoder): Promise<Result[]> {
     const summary = await this.job.loaded();
     const range: Range = [from, Math.min(summary.items, from + max)];
-    const { results, missing } = await this.reader.read(...range);
+    const { results, missing } = await this.reader.read(...range, 'all', decode);
     if (missing !== null && results.length === 0)
       await throwIfRemoved(this.host.bus(), summary, [range], this.host.wall());
     return results;

@@ -10,15 +10,13 @@ import { decodeItemForPython } from '../../../data/values/python/decode-item.ts'
 import { reduceSemanticsOf } from '../../../kernel/protocol/sandbox/clock-and-seed-semantics.ts';
 import { sharedFilesOf } from '../../../kernel/protocol/jobs/job-manifest.ts';
 import type { Range } from '../../../kernel/protocol/schemas.ts';
-import { LullError } from '../errors.ts';
 import { allValues, jobEndedError, shortfallError } from '../results/collect.ts';
 import { readItemInputs, type ValueDecoder } from '../inputs/read-item-input.ts';
 import { Listeners } from '../lib/listeners.ts';
 import { fetchObjectText } from '../storage/put-get-objects.ts';
 import { overviewOf } from '../status/overview.ts';
-import { runReduceStep } from '../results/reduce-step.ts';
+import { fetchReduceStep, PackedValues, runReduceStep } from '../results/reduce-step.ts';
 import { checkItemRange } from '../argument-checks.ts';
-import { reduceProgram } from '../inputs/store-shared-files.ts';
 import { toStanding } from '../status/deprecated-standing.ts';
 import { queryJobStatus, type Renumber } from '../status/job-status.ts';
 import { TimingReader } from '../status/timing-reader.ts';
@@ -200,21 +198,16 @@ export abstract class JobView extends JobResults {
     return this.output.stream(options);
   }
 
-  readAvailable(from: number, max: number): Promise<Result[]> {
-    return this.output.peek(from, max);
+  readAvailable(from: number, max: number, decode?: ValueDecoder): Promise<Result[]> {
+    return this.output.peek(from, max, decode);
   }
 
   protected async runReduceStep(options: ReduceOptions): Promise<unknown> {
-    const { id, manifest } = await this.lifecycle.loaded();
-    if (manifest.reduce === null) throw new LullError('not-found', 'This job has no reduce step.');
+    const summary = await this.lifecycle.loaded();
     const bus = this.host.bus();
-    const code = await fetchObjectText(bus, manifest.reduce);
-    const program = {
-      ...reduceProgram(manifest, code),
-      ...(manifest.v >= 3 && { semantics: reduceSemanticsOf(id, manifest) }),
-    };
+    const program = await fetchReduceStep(bus, summary);
     const values = await allValues(this, this.stream({ encoded: true }), options.onProgress);
-    return runReduceStep(bus, program, manifest.args, values);
+    return runReduceStep(bus, program, summary.manifest.args, new PackedValues(values));
   }
 
   async source(): ReturnType<Job['source']> {

@@ -50,13 +50,17 @@ export class RerunHandle extends JobHandle {
     return holdsUpReaders ? earlier.activity : super.activity;
   }
 
-  override async readAvailable(from: number, max: number): Promise<Result[]> {
+  override async readAvailable(
+    from: number,
+    max: number,
+    decode?: ValueDecoder,
+  ): Promise<Result[]> {
     const { indices, inherited } = await this.#loaded();
     const first = countBelow(indices, from);
     const count = countBelow(indices, from + max) - first;
     const [earlier, own] = await Promise.all([
-      inherited.peek(from, max),
-      count === 0 ? [] : super.readAvailable(first, count),
+      inherited.peek(from, max, decode),
+      count === 0 ? [] : super.readAvailable(first, count, decode),
     ]);
     return [...earlier, ...own.map((result) => renumbered(result, indices))].toSorted(
       (a, b) => a.index - b.index,

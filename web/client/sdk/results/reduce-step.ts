@@ -5,20 +5,36 @@ import { decodeValue } from '../../../data/values/decode-value.ts';
 import { executorClient } from '../../../kernel/clients/executor.ts';
 import { runTimeoutMs } from '../../../kernel/limits.ts';
 import type { OwnProgram } from '../../../kernel/protocol/contracts/executor.ts';
+import type { JobSummary } from '../../../kernel/protocol/contracts/ledger.ts';
+import { reduceSemanticsOf } from '../../../kernel/protocol/sandbox/clock-and-seed-semantics.ts';
 import type { Bus } from '../../../kernel/service.ts';
-import { badInput, valueOf } from '../errors.ts';
+import { badInput, LullError, valueOf } from '../errors.ts';
+import { reduceProgram } from '../inputs/store-shared-files.ts';
+import { fetchObjectText } from '../storage/put-get-objects.ts';
 
 const reduceMsMax = 10 * 60_000;
 const runBytesMax = 16 * 1024 * 1024;
 
-/** `args` are encoded, as in the manifest. @throws LullError 'bad-input' if the step fails */
+/** @throws LullError 'not-found' if the job has no reduce step */
+export async function fetchReduceStep(bus: Bus, { id, manifest }: JobSummary): Promise<OwnProgram> {
+  if (manifest.reduce === null) throw new LullError('not-found', 'This job has no reduce step.');
+  return {
+    ...reduceProgram(manifest, await fetchObjectText(bus, manifest.reduce)),
+    ...(manifest.v >= 3 && { semantics: reduceSemanticsOf(id, manifest) }),
+  };
+}
+
+/**
+ * `args` are encoded, as in the manifest. The run can be stopped by the program's `id`.
+ * @throws LullError 'bad-input' if the step fails
+ */
 export async function runReduceStep(
   bus: Bus,
-  program: OwnProgram,
+  program: OwnProgram & { readonly id?: string },
   args: Uint8Array,
-  values: readonly unknown[],
+  values: PackedValues,
 ): Promise<unknown> {
-  const buffers = packedRuns(values);
+  const buffers = values.buffers();
   const reply = valueOf(
     await executorClient.evaluate(
       bus,
@@ -32,20 +48,35 @@ export async function runReduceStep(
   return decodeValue(reply.buffers[data]!);
 }
 
-/** Encodes the values and packs them into buffers of some MiB each, the form that a trial takes. */
-function packedRuns(values: readonly unknown[]): Uint8Array[] {
-  const runs: Uint8Array[] = [];
-  let run: Uint8Array[] = [];
-  let size = 0;
-  for (const value of values) {
-    const bytes = encodeValue(value);
-    if (size + bytes.length > runBytesMax) {
-      runs.push(pack(run));
-      run = [];
-      size = 0;
-    }
-    run.push(bytes);
-    size += bytes.length;
+/** Encodes values and packs them into buffers of some MiB each, the form that a trial takes. */
+export class PackedValues {
+  count = 0;
+  bytes = 0;
+  readonly #runs: Uint8Array[] = [];
+  #run: Uint8Array[] = [];
+  #runBytes = 0;
+
+  constructor(values: readonly unknown[] = []) {
+    for (const value of values) this.add(value);
   }
-  return [...runs, pack(run)];
+
+  /** Returns false, and adds nothing, if the total would exceed `bytesMax`. */
+  add(value: unknown, bytesMax = Infinity): boolean {
+    const bytes = encodeValue(value);
+    if (this.bytes + bytes.length > bytesMax) return false;
+    if (this.#runBytes + bytes.length > runBytesMax) {
+      this.#runs.push(pack(this.#run));
+      this.#run = [];
+      this.#runBytes = 0;
+    }
+    this.#run.push(bytes);
+    this.#runBytes += bytes.length;
+    this.bytes += bytes.length;
+    this.count++;
+    return true;
+  }
+
+  buffers(): Uint8Array[] {
+    return [...this.#runs, pack(this.#run)];
+  }
 }

@@ -6,7 +6,7 @@ import { unwrap } from '../../../kernel/lib/outcome.ts';
 import { encodeValue } from '../../../kernel/lib/encoding/value-codec.ts';
 import { scriptedSandbox } from '../../../kernel/testing/scripted-sandbox.ts';
 import { SharedUplink } from '../../../kernel/testing/shared-uplink.ts';
-import { runReduceStep } from '../results/reduce-step.ts';
+import { PackedValues, runReduceStep } from '../results/reduce-step.ts';
 // This module is loaded up front, because a lazy import takes real time.
 import '../runtimes/python-packages.ts';
 import { putSegments } from '../storage/put-get-objects.ts';
@@ -96,7 +96,12 @@ test('the submitter and a trial see how much code has read of the files that it 
 test('a reduce step waits for its runtime for longer than it may run', async () => {
   const net = await TestNetwork.open('slow reduce', { groups: 0, size: 1 });
   const { kernel } = await joinLoading(net, 'submitter', 700);
-  const reducing = runReduceStep(kernel.bus, { code: '', runtime: 'python' }, encodeValue(0), []);
+  const reducing = runReduceStep(
+    kernel.bus,
+    { code: '', runtime: 'python' },
+    encodeValue(0),
+    new PackedValues(),
+  );
   expect(await net.settle(reducing, 800_000)).toBe(0);
 });
 

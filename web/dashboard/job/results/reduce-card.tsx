@@ -1,21 +1,16 @@
 // Runs a job's reduce step and renders its value. Also detects jobs whose results are tiles of a
 // picture.
-import { useEffect, useMemo, useState } from 'react';
+import { useEffect, useState } from 'react';
 import type { Job, Overview } from '../../../client/api/types.ts';
-import { SegmentedBar, BarChart, EmptyState, Skeleton } from '../../components/widgets.tsx';
+import { SegmentedBar, Skeleton } from '../../components/widgets.tsx';
 import { userMessageOf } from '../../shell/deps.ts';
 import { Notice } from '../../shell/shell.tsx';
-import {
-  BitmapFigure,
-  DrawingFigure,
-  HeatMapFigure,
-  LineFigure,
-  TableFigure,
-} from '../../charts/figures.tsx';
-import { count, plural, formatMultiline } from '../../../data/text/format.ts';
-import { pictureSize, reducedSummaryOf, tileOf } from '../../charts/result-shapes.ts';
-import { numberFormatFor } from '../../formatting/numbers.ts';
+import { count } from '../../../data/text/format.ts';
+import { pictureSize, tileOf } from '../../charts/result-shapes.ts';
 import { decidedRanges } from '../../../client/api/decided-ranges.ts';
+import { PartialResultView } from './partial-result.tsx';
+import { ReduceConsent } from './reduce-consent.tsx';
+import { ReducedValue } from './reduced-value.tsx';
 
 type ReduceState =
   | { readonly kind: 'working'; readonly read: number; readonly of: number }
@@ -58,14 +53,23 @@ function useIsPicture(job: Job, overview: Overview | null, possible: boolean): b
 
 const initialState: ReduceState = { kind: 'working', read: 0, of: 0 };
 
+/** The two views share no state, so a partial value cannot outlast the job's completion. */
 export function ReduceCard({ job, mine }: { job: Job; mine: boolean }) {
+  const View = job.state === 'done' && job.progress.failed === 0 ? FinalResult : PartialResultView;
+  return (
+    <section className="card stack" aria-label="Reduced result">
+      <View key={job.id} job={job} mine={mine} />
+    </section>
+  );
+}
+
+function FinalResult({ job, mine }: { job: Job; mine: boolean }) {
   // The step runs in this tab, so another user's code needs consent first, even in the sandbox.
   const [agreed, agree] = useState(mine);
   const [reduced, setReduced] = useState<ReduceState>(initialState);
   const [round, setRound] = useState(0);
-  const hasFailures = job.progress.failed > 0;
   useEffect(() => {
-    if (!agreed || hasFailures) return undefined;
+    if (!agreed) return undefined;
     let isActive = true;
     job
       .reduced({
@@ -80,21 +84,13 @@ export function ReduceCard({ job, mine }: { job: Job; mine: boolean }) {
     return () => {
       isActive = false;
     };
-  }, [job, round, agreed, hasFailures]);
+  }, [job, round, agreed]);
   return (
-    <section className="card stack" aria-label="Reduced result">
+    <>
       <h2>Reduced result</h2>
-      {hasFailures ? (
-        <p className="mute">
-          The reduce step has not run: it needs every result, and{' '}
-          {plural(job.progress.failed, 'item')} failed.
-        </p>
-      ) : !agreed ? (
+      {!agreed ? (
         <>
-          <p className="mute">
-            The reduce step combines all results into one value. It runs the submitter’s code in
-            this tab’s sandbox.
-          </p>
+          <ReduceConsent job={job} mine={mine} />
           <div>
             <button type="button" className="btn ghost small" onClick={() => agree(true)}>
               Run the reduce step here
@@ -122,7 +118,7 @@ export function ReduceCard({ job, mine }: { job: Job; mine: boolean }) {
       ) : (
         <ReducedValue value={reduced.value} />
       )}
-    </section>
+    </>
   );
 }
 
@@ -139,99 +135,5 @@ function ReduceProgress({ read, of, items }: { read: number; of: number; items: 
       <SegmentedBar label="Results fetched" value={of === 0 ? 0 : read / of} />
       <Skeleton lines={5} label="The result of the reduce step" />
     </>
-  );
-}
-
-function ReducedValue({ value }: { value: unknown }) {
-  const summary = useMemo(() => reducedSummaryOf(value), [value]);
-  if (summary === null)
-    return value === undefined ? (
-      <EmptyState title="The reduce step returned no value." />
-    ) : (
-      <ValueText value={value} />
-    );
-  const format = numberFormatFor(summary.figures.map(([, figure]) => figure));
-  return (
-    <>
-      {summary.figures.length === 0 ? null : (
-        <dl className="figures">
-          {summary.figures.map(([label, figure], i) => (
-            <div key={i}>
-              <dt>{label}</dt>
-              <dd title={String(figure)}>{format(figure)}</dd>
-            </div>
-          ))}
-        </dl>
-      )}
-      {summary.drawings.map((drawing, i) => (
-        <DrawingFigure key={i} {...drawing} />
-      ))}
-      {summary.lines.map((chart, i) => (
-        <LineFigure key={i} {...chart} />
-      ))}
-      <div className="pictures">
-        {summary.images.map((image, i) => (
-          <BitmapFigure key={i} {...image} />
-        ))}
-        {summary.heatmaps.map((map, i) => (
-          <HeatMapFigure key={i} {...map} />
-        ))}
-      </div>
-      <div className="charts">
-        {summary.charts.map(({ title, bars, all }, i) => (
-          <BarChart
-            key={i}
-            title={title}
-            bars={bars}
-            note={
-              all > bars.length ? `the largest ${bars.length} of ${count(all)}` : plural(all, 'bar')
-            }
-          />
-        ))}
-      </div>
-      {summary.tables.map((table, i) => (
-        <TableFigure key={i} {...table} />
-      ))}
-      {summary.others.length === 0 ? null : (
-        <dl className="reduced-fields">
-          {summary.others.map(([label, field], i) => (
-            <div key={i}>
-              <dt>{label}</dt>
-              <dd>
-                <ValueText value={field} />
-              </dd>
-            </div>
-          ))}
-        </dl>
-      )}
-      <WholeValue value={value} />
-    </>
-  );
-}
-
-const shownCharsMax = 200_000;
-
-function ValueText({ value }: { value: unknown }) {
-  const text = useMemo(() => formatMultiline(value, shownCharsMax + 1), [value]);
-  return (
-    <>
-      <pre className="reduced" tabIndex={0}>
-        {text.slice(0, shownCharsMax)}
-      </pre>
-      {text.length > shownCharsMax ? (
-        <p className="mute sm">This is only the beginning. The JSON download has all of it.</p>
-      ) : null}
-    </>
-  );
-}
-
-/** Charts round their numbers, and may show only the largest bars or the first rows. */
-function WholeValue({ value }: { value: unknown }) {
-  const [isOpen, setOpen] = useState(false);
-  return (
-    <details onToggle={(event) => setOpen(event.currentTarget.open)}>
-      <summary className="sm mute">The whole value as text</summary>
-      {isOpen ? <ValueText value={value} /> : null}
-    </details>
   );
 }

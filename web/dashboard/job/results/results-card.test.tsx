@@ -65,7 +65,7 @@ test('the table, the histogram and a download follow a filter, and a retry', asy
 });
 
 test.each([
-  ['an item has failed', 'tab 1', /has not run: it needs every result, and 1 item failed\.$/],
+  ['an item has failed', 'tab 1', /no final result: it needs every item, and 1 item failed\.$/],
   ['the reduce step throws', 'tab 0', /No tide.*Run the reduce step again/],
 ])('the JSON download has the results if %s', async (_, failingTab, explanation) => {
   const { page } = await openFinished(

@@ -3,13 +3,12 @@
 import { concatBytes } from '../../lib/bytes/bytes.ts';
 import { FaultError } from '../../lib/outcome.ts';
 import { unpack } from '../../lib/bytes/packed-list.ts';
-import { bufferBytesMax } from '../../limits.ts';
+import { bufferBytesMax, evaluationBytesMax } from '../../limits.ts';
 import type { Platform } from '../../platform.ts';
 import type { SandboxEvent } from '../../protocol/sandbox/sandbox-types.ts';
 import { openLocalSandbox, type LocalCode } from './local-sandbox.ts';
 import type { SandboxHandle } from './sandbox-pool.ts';
 
-const evaluationBytesMax = 256 * 1024 * 1024;
 export const localRunsMax = 2;
 
 export interface EvaluationRequest {

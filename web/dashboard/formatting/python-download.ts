@@ -1,0 +1,2 @@
+/** The files under `/engines` that a Python job loads. */
+export const pythonDownloadMB = 24;
