@@ -12,6 +12,10 @@ export const isJobActive = ({ state }: JobSummary) => state === 'queued' || stat
 export const hasUndecidedItems = (job: JobSummary) =>
   isJobActive(job) && !(job.partial && runsElsewhere(job)) && undecidedCount(job) > 0;
 
+/** The counts of a partial copy may be old, so they do not show this. */
+export const awaitsInput = (job: JobSummary): boolean =>
+  job.open && !job.partial && undecidedCount(job) <= 0;
+
 /**
  * `queued`: parts of some job are waiting. They may belong to an open job whose new item count has
  * not reached the ledger here yet.

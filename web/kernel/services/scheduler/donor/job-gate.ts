@@ -5,7 +5,7 @@ import type { TrafficAllowance } from '../../../lib/traffic-allowance.ts';
 import type { Platform } from '../../../platform.ts';
 import type { JobSummary } from '../../../protocol/contracts/ledger.ts';
 import type { ScopedBus } from '../../../service.ts';
-import { hasUndecidedItems, isJobActive } from '../job-predicates.ts';
+import { awaitsInput, hasUndecidedItems, isJobActive } from '../job-predicates.ts';
 import { commitsMax } from '../planning/claims.ts';
 import type { DonorJob } from '../planning/donor-state.ts';
 import { refusalOf, type Refusal } from '../selection/eligibility.ts';
@@ -19,6 +19,8 @@ import type { MemoryBudget } from './memory-budget.ts';
 
 /** The results of this many submitters may wait for storage, each with `commitsMax` parts. */
 const stalledSubmittersMax = 4;
+
+const noWork = 'No work is available right now.';
 
 /** Each continues "The waiting jobs". */
 const exclusionPhrases: Partial<Record<Refusal['code'], string>> = {
@@ -119,10 +121,11 @@ export class JobGate {
     if (waiting.length > 0 && waiting.every(({ id }) => this.#exceedsAllowance(id)))
       return 'The files of the waiting jobs exceed what is left of your daily download limit.';
     const backoffs = waiting.map(({ id }) => this.backoff.get(id));
-    if (backoffs.length === 0) return 'The open jobs are waiting for more input.';
+    if (backoffs.length === 0)
+      return allowed.every(awaitsInput) ? 'The open jobs are waiting for more input.' : noWork;
     if (backoffs.every((backoff) => backoff !== undefined)) return backoffs[0]!.reason;
     if (workers === 0) return '';
-    return hasWaitingParts ? 'Requesting a part to work on.' : 'No work is available right now.';
+    return hasWaitingParts ? 'Requesting a part to work on.' : noWork;
   }
 
   /** Tells a submitter why nothing of its job runs here. */
