@@ -4,17 +4,11 @@ import type { Cause } from '../../kernel/lib/identity/invite-link.ts';
 import { hasEnded } from '../../kernel/lib/jobs/terminal-states.ts';
 import type { JobSummary } from '../../kernel/protocol/contracts/ledger.ts';
 import { CauseClaim } from '../components/cause-claim.tsx';
-import { Purpose } from '../components/job-purpose.tsx';
 import { useDeps, useSnapshot } from '../shell/deps.ts';
-import { wholeCountsOf } from '../components/display-state.ts';
-import { Link } from '../shell/router.tsx';
 import { usePolled } from '../shell/use-polled.ts';
 import { joinedMembers } from '../snapshot-store.ts';
 import type { DonorSource, RecentJob } from '../sources/donor-source.ts';
-import { progressMessage, shareMessage } from './cause-progress.ts';
-import { JobBar } from '../components/job-bar.tsx';
-
-const jobsShown = 3;
+import { JobProgress, jobsShown } from './job-progress.tsx';
 
 /** A job arrives before its events, so an unfinished one catches up before it is first shown. */
 function createLoader(donor: DonorSource) {
@@ -60,33 +54,5 @@ function RecentJobs({ cause }: { cause: Cause }) {
       {jobs?.length === 0 ? <p className="sm mute">No job is running.</p> : null}
       {jobs === null && error !== '' ? <p className="sm wrong">{error}</p> : null}
     </>
-  );
-}
-
-function JobProgress({
-  job: { id, name, summary, share },
-  cause,
-}: {
-  job: RecentJob;
-  cause: Cause;
-}) {
-  const counts = summary === undefined || summary.partial ? undefined : wholeCountsOf(summary);
-  return (
-    <div className="cause-job">
-      <div className="between">
-        <b>
-          {summary === undefined ? name : <Link to={`/jobs/${id}`}>{name}</Link>}
-          {summary?.manifest.rerun && ' (rerun)'}
-        </b>
-        <span className="sm">
-          {summary === undefined ? 'No longer stored' : counts && progressMessage(counts)}
-        </span>
-      </div>
-      {summary?.manifest.purpose?.text === cause.purpose ? null : (
-        <Purpose manifest={summary?.manifest} />
-      )}
-      {counts && <JobBar thick label={name} counts={counts} />}
-      {share && <p className="sm mute">{shareMessage(share, counts)}</p>}
-    </div>
   );
 }

@@ -1,6 +1,7 @@
 // The Donate page: what this tab is doing, its running parts, its history and its limits.
 import type { ResourceState } from '../../kernel/protocol/contracts/resources.ts';
 import { CauseCard } from './cause-card.tsx';
+import { HelpedJobsCard } from './helped-jobs-card.tsx';
 import { LocalAppsCard } from './local-apps-card.tsx';
 import { ComputeAnywayButton } from '../job/actions/compute-anyway.tsx';
 import { canComputeAnyway } from '../job/status/waiting-reason.ts';
@@ -115,6 +116,7 @@ export function DonatePage() {
       </section>
       {secondTab ? null : (
         <>
+          {profile.network?.cause ? null : <HelpedJobsCard />}
           <HistoryCard />
           <LimitsCard resources={resources.value} />
           <JobFilterCard resources={resources.value} />

@@ -3,7 +3,6 @@
 import { useEffect, useState } from 'react';
 import { bytes, count, duration, formatItemRange } from '../../data/text/format.ts';
 import type { Running } from '../../kernel/protocol/contracts/executor.ts';
-import { Purpose } from '../components/job-purpose.tsx';
 import { TableHead } from '../components/table-head.tsx';
 import { useInUse } from '../components/use-held.ts';
 import { EmptyState, PeerName, SegmentedBar } from '../components/widgets.tsx';
@@ -56,7 +55,7 @@ export function RunningTable() {
             ['From', 'wide'],
             ['Parts', 'wide'],
             'State',
-            ['Done', 'wide'],
+            ['Your parts', 'wide'],
             { unseen: 'More' },
           ]}
         />
@@ -99,7 +98,6 @@ function JobRow({
     <tr>
       <td className="job-cell" title={manifest?.name}>
         {manifest === undefined ? '…' : <Link to={`/jobs/${id}`}>{manifest.name}</Link>}
-        <Purpose manifest={manifest} />
       </td>
       <td className="mute nowrap wide">
         {manifest &&

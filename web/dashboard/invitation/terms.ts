@@ -4,11 +4,9 @@ import { bytes, plural } from '../../data/text/format.ts';
 import { defaultLimits } from '../../kernel/protocol/contracts/default-limits.ts';
 import type { Limits } from '../../kernel/protocol/contracts/resources.ts';
 import { usableCores } from '../../kernel/protocol/contracts/usable-cores.ts';
+import { pythonDownloadMB } from '../formatting/python-download.ts';
 import { isMobile } from '../shell/is-mobile.ts';
 import type { Invitation } from '../sources/profile-source.ts';
-
-/** The files under `/engines` that a Python job loads. */
-const pythonDownloadMB = 24;
 
 const size = (mebibytes: number) => bytes(mebibytes * 2 ** 20);
 

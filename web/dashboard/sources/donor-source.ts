@@ -66,7 +66,10 @@ export interface JobReportInput {
 }
 
 /** A receipt counts failed attempts too, and calls that raised, which the job does not count as done. */
-const shareOf = ({ items, failed, cpuMs }: Receipt, job: JobSummary | undefined) => ({
+export const shareOf = (
+  { items, failed, cpuMs }: Receipt,
+  job: JobSummary | undefined,
+): RecentJob['share'] => ({
   items: Math.min(items - failed, job === undefined || job.partial ? Infinity : job.committed),
   cpuMs,
 });

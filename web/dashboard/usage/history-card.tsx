@@ -60,7 +60,7 @@ export function HistoryCard() {
                 ['Parts', 'num wide'],
                 ['Time donated', 'num'],
                 ['Results', 'num wide'],
-                ['Outcome', 'wide'],
+                ['How your parts ended', 'wide'],
                 { unseen: 'More' },
               ]}
             />

@@ -20,12 +20,12 @@ const receipt = (change: Partial<Receipt> = {}): Receipt =>
   }) as Receipt;
 
 test('lists how parts ended, the most frequent first', () => {
-  expect(formatVerdicts(receipt())).toBe('all finished');
+  expect(formatVerdicts(receipt())).toBe(`${receipt().verdicts.finished} computed`);
   expect(
     formatVerdicts(
       receipt({ verdicts: { finished: 2, stopped: 5, unloadable: 0, died: 1, 'no-data': 0 } }),
     ),
-  ).toBe('5 returned unfinished, 2 finished, 1 crashed');
+  ).toBe('5 returned unfinished, 2 computed, 1 crashed');
 });
 
 test('the file has code hash, submitter, CPU seconds, bytes and verdicts of each job', () => {

@@ -6,14 +6,13 @@ import type { Receipt } from '../sources/donor-source.ts';
 /** How the parts of a job ended here, the most frequent first. */
 export function formatVerdicts({ verdicts }: Pick<Receipt, 'verdicts'>): string {
   const counts: readonly [number, string][] = [
-    [verdicts.finished, 'finished'],
+    [verdicts.finished, 'computed'],
     [verdicts.stopped, 'returned unfinished'],
     [verdicts.died, 'crashed'],
     [verdicts.unloadable, 'could not be loaded'],
     [verdicts['no-data'], 'had no data'],
   ];
   const ended = counts.filter(([times]) => times > 0).toSorted(([a], [b]) => b - a);
-  if (ended.length === 1 && ended[0]![1] === 'finished') return 'all finished';
   return ended.map(([times, label]) => `${times} ${label}`).join(', ');
 }
 
