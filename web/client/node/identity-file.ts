@@ -1,7 +1,9 @@
 // Reads or creates the user's identity: a secret in a file that only its owner can read.
+import { existsSync } from 'node:fs';
 import { join } from 'node:path';
+import { signerOfSeed } from '../../adapters/profile/web-crypto.ts';
 import { readIdentityFile } from '../../data/text/identity/identity-file.ts';
-import { hexOf } from '../../kernel/lib/bytes/bytes.ts';
+import { bytesOfHex, hexOf } from '../../kernel/lib/bytes/bytes.ts';
 import { badInput } from '../sdk/errors.ts';
 import { configFolder, type Environment } from './folders.ts';
 import { SecretFile } from './secret-file.ts';
@@ -21,3 +23,9 @@ export const readOrCreateIdentity = (file: string): Promise<string> =>
       `${file} is not a valid identity file: it must contain 64 hex digits, or come from the Settings page. ${read.message}`,
     );
   }).readOrCreate();
+
+/** The public id, or undefined if the file is missing. @throws LullError 'bad-input' */
+export async function identityIdIn(file: string): Promise<string | undefined> {
+  if (!existsSync(file)) return undefined;
+  return (await signerOfSeed(bytesOfHex(await readOrCreateIdentity(file)))).identity;
+}

@@ -19,3 +19,12 @@ export function formatDateTime(atMs: number, nowMs: number): string {
     return `yesterday ${time}`;
   return at.getFullYear() === now.getFullYear() ? `${dayOf.format(at)} ${time}` : dateOf.format(at);
 }
+
+const longDay = new Intl.DateTimeFormat('en-GB', {
+  day: 'numeric',
+  month: 'long',
+  year: 'numeric',
+});
+
+/** Formats a date such as '31 January 2030'. */
+export const formatDay = (time: number): string => longDay.format(time);

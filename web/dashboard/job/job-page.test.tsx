@@ -129,6 +129,14 @@ test('a job stays after its default date, and one click extends it', async () =>
   expect(job.expiresAt).toBeGreaterThan(net.clock.wall() + 13 * 86_400_000);
 });
 
+test('a job that is likely to outlast its date gets a warning instead of a promise', async () => {
+  const net = await openGroup('months', { script: tripleIn(5_000) });
+  const job = await net.map(5_000_000);
+  const card = openPage(net, net.tabs[0]!, `/jobs/${job.id}`).part('region', 'Progress');
+  await card.shows('The job is certain to be kept only until');
+  await card.stopsShowing('The job continues');
+});
+
 test('an open job accepts input on its page, and finishes when it is closed there', async () => {
   const net = await openGroup('open');
   const job = await net.map(0, { inputs: { items: ['a', 'b'] }, open: true });

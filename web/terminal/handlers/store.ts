@@ -8,7 +8,7 @@ import { findNetworkFolder, labelFolder } from '../../client/node/network-folder
 import { startNotifier, type NotifySettings } from '../../client/node/notify/start-notifier.ts';
 import type { OpenedSite } from '../../client/node/open-site.ts';
 import { fetchSiteId } from '../../client/node/site-identity.ts';
-import { parseSiteUrl } from '../../client/node/site.ts';
+import { parseSiteUrl, siteLinkOf } from '../../client/node/site.ts';
 import { hasLoopbackStun, withPublicStun } from '../../client/node/store/public-stun.ts';
 import { isDiskFull } from '../../client/node/store/store-folder.ts';
 import type { ChosenName, StoreEvent } from '../../client/node/store/store-messages.ts';
@@ -22,6 +22,7 @@ import {
 import { LullError } from '../../client/sdk/errors.ts';
 import type { StoreCommand } from '../commands/store.ts';
 import { exitCodes, stderrReporter, type CommandContext } from '../command-context.ts';
+import { extendOwnJobs } from './extend-own-jobs.ts';
 import { waitForSite } from './wait-for-site.ts';
 
 const restartDelayMs = { first: 1_000, max: 60_000 };
@@ -111,6 +112,8 @@ export async function superviseStore(
     else if (event.kind === 'status') update(event.status);
     else if (event.kind === 'warning') report(event.message);
     else if (event.kind === 'alert') notifier?.add(event.alert);
+    else if (event.kind === 'due')
+      void extendOwnJobs(siteLinkOf(opened.address), event.jobs, context);
     else if (event.kind === 'names') onNames?.(event.names);
     else {
       onJoined?.(event.identity);

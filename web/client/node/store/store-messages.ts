@@ -4,6 +4,7 @@ import type { Site } from '../../../adapters/server/site-config.ts';
 import type { LullError } from '../../sdk/errors.ts';
 import type { JobAlert } from '../../api/job-alerts.ts';
 import type { SiteAddress } from '../site.ts';
+import type { DueJob } from './due-renewals.ts';
 import type { StoreProblem, StoreStatus } from './store-status.ts';
 
 export interface ServeTask {
@@ -45,6 +46,8 @@ export type StoreEvent =
   /** These are all the display names that the store has learned. */
   | { readonly kind: 'names'; readonly names: readonly ChosenName[] }
   | { readonly kind: 'alert'; readonly alert: StoreAlert }
+  /** These running jobs are due to be extended by their submitters. */
+  | { readonly kind: 'due'; readonly jobs: readonly DueJob[] }
   | { readonly kind: 'status'; readonly status: StoreStatus }
   | { readonly kind: 'warning'; readonly message: string };
 

@@ -17,6 +17,7 @@ import { badInput } from '../../sdk/errors.ts';
 import type { OpenedSite } from '../open-site.ts';
 import { startPeer, type Peer } from '../peer/peer.ts';
 import type { SiteAddress } from '../site.ts';
+import { watchDueRenewals } from './due-renewals.ts';
 import { isCorruption } from './lmdb-database.ts';
 import { openLmdbStorage, type LmdbStorage } from './lmdb-storage.ts';
 import { watchAlerts } from './store-alerts.ts';
@@ -122,6 +123,7 @@ export class StoreNode {
         );
     });
     bus.watch(namesContract, 'names', ({ names }) => this.emit({ kind: 'names', names }));
+    watchDueRenewals(peer.kernel, (jobs) => this.emit({ kind: 'due', jobs }));
     return peer.lull.self;
   }
 

@@ -33,13 +33,12 @@ import { snapshot } from '../lib/snapshot.ts';
 import { isResultsInput } from '../../api/data.ts';
 import { waitForEarlierJob } from '../inputs/earlier-job.ts';
 import { JobView } from './job-view.ts';
-import { renewalOf } from '../../../kernel/protocol/jobs/job-life.ts';
+import { extendsItself, hasWork, renewalOf } from '../../../kernel/protocol/jobs/job-life.ts';
 import { extendJob, renewJob } from '../release/job-expiry.ts';
 import { CallerHeartbeat } from '../release/caller-heartbeat.ts';
 import { renewHolds } from '../release/file-holds.ts';
 import { findRetentionRecord } from '../release/retention-records.ts';
 import { isEvictable } from '../../../kernel/protocol/objects/retention.ts';
-import { undecidedCount } from '../../../kernel/lib/jobs/item-counts.ts';
 
 /**
  * The ledger waits for members and then for other groups, which can exceed the default timeout
@@ -123,7 +122,7 @@ export class JobHandle extends JobView implements Job {
     if (isEvictable(this.lifecycle.summary?.release)) this.#appendQueue = undefined;
   }
 
-  /** Called periodically. Keeps the job from lapsing while somebody waits for it. */
+  /** Called periodically. Keeps the job from lapsing while it is waited for or runs. */
   renew(): void {
     const { isActive } = this.output.streams;
     if (isActive) this.autoRelease.renewLease();
@@ -131,8 +130,10 @@ export class JobHandle extends JobView implements Job {
     if (summary === undefined || hasEnded(this)) return;
     this.#heartbeat.sendIfDue(summary);
     // A program behind a port waits unseen. A gateway's forgotten jobs are paused or idle.
-    const hasWork = this.state !== 'paused' && undecidedCount(summary) > 0;
-    if (!(isActive || this.isAwaited || (this.#isSubmittedHere && hasWork))) return;
+    const mayWaitUnseen = this.#isSubmittedHere && !this.host.runsCode && hasWork(summary);
+    const isOwn = summary.manifest.submitter === this.host.bus().self.identity;
+    const isTended = isOwn && extendsItself(summary, this.host.wall());
+    if (!(isActive || this.isAwaited || mayWaitUnseen || isTended)) return;
     const until = renewalOf(summary, this.host.wall());
     if (until === undefined || this.host.now() < this.#renewAt) return;
     this.#renewAt = this.host.now() + renewalRetryMs;

@@ -19,6 +19,7 @@ import type { JobHost } from './job-host.ts';
 import type { JobFeed } from './job-feed.ts';
 import type { Job } from '../../api/types.ts';
 import { holdFile } from '../release/file-holds.ts';
+import { isRenewalDue } from '../../../kernel/protocol/jobs/job-life.ts';
 import { ResultBlobCache } from '../results/result-blob-cache.ts';
 
 const pollEveryMs = 500;
@@ -131,6 +132,9 @@ export class JobRegistry implements JobFeed {
   /** Refreshes what the kernel does not publish, immediately and then for the life of the page. */
   poll(): void {
     const { host } = this;
+    // A handle renews its job, and no page may have asked for this one.
+    for (const own of this.ownLoaded())
+      if (isRenewalDue(own, host.clock.wall())) this.handleOf(own);
     const watched = [...this.#summaries.values()].filter(({ id }) => this.#handles.has(id));
     for (const { id } of watched) {
       const handle = this.#handles.get(id)!;

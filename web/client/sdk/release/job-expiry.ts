@@ -1,17 +1,12 @@
 // Postpones a job's expiry.
 import type { JobSummary } from '../../../kernel/protocol/contracts/ledger.ts';
-import { jobExpiry } from '../../../kernel/protocol/jobs/job-life.ts';
+import { jobExpiry, overdueMsMax } from '../../../kernel/protocol/jobs/job-life.ts';
 import type { Bus } from '../../../kernel/service.ts';
 import { LullError } from '../errors.ts';
 import { renewHolds } from './file-holds.ts';
 import { findObjectManifest, releaseJob, type RetentionChange } from './retention-records.ts';
 import { codeType } from '../../../kernel/protocol/objects/object-manifest.ts';
 import { jobExpiredReason } from '../../../kernel/protocol/objects/retention.ts';
-
-/**
- * A later date is probably wrong, and stores would refuse the job's retention records from then on.
- */
-const overdueMsMax = 30 * 86_400_000;
 
 /** @throws LullError 'refused' for a job from before format 11, whose objects do not name it */
 export async function extendJob(

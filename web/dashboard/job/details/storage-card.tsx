@@ -15,14 +15,13 @@ import { useDeps, useJobSummary } from '../../shell/deps.ts';
 import { Link } from '../../shell/router.tsx';
 import { formatResultHealth } from '../../sources/result-health.ts';
 import { expiryOf, retentionOf } from '../../../kernel/protocol/objects/retention.ts';
+import { formatDay } from '../../formatting/date-time.ts';
 import { hasReleasedResults } from '../calls.ts';
 import { ExtendButton } from '../actions/extend-button.tsx';
 
-const dayOf = new Intl.DateTimeFormat('en-GB', { day: 'numeric', month: 'long', year: 'numeric' });
-
 function headingOf(expires: number, isSoft: boolean, now: number): string {
   if (expires <= now) return isSoft ? 'Stored while there is room' : 'Expired';
-  return `Stored ${isSoft ? 'at least ' : ''}until ${dayOf.format(expires)}`;
+  return `Stored ${isSoft ? 'at least ' : ''}until ${formatDay(expires)}`;
 }
 
 function promiseOf(leftMs: number, isSoft: boolean): string {

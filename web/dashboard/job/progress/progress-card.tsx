@@ -2,6 +2,9 @@ import { hasEnded } from '../../../kernel/lib/jobs/terminal-states.ts';
 import type { Job, Overview } from '../../../client/api/types.ts';
 import { count, percent, plural, formatTimeLeft } from '../../../data/text/format.ts';
 import { useJobSummary, useSnapshot } from '../../shell/deps.ts';
+import { useWallClock } from '../../shell/use-wall-clock.ts';
+import { formatDay } from '../../formatting/date-time.ts';
+import { expiryWarning } from './expiry-warning.ts';
 import type { DisplayStatus } from '../../components/display-state.ts';
 import { JobBar } from '../../components/job-bar.tsx';
 import {
@@ -39,7 +42,9 @@ export function ProgressCard({
   );
   // Donors in other groups are anonymous here, and a count without them would mislead.
   const runners = claimants.has('') ? 0 : claimants.size;
-  const isAudited = useJobSummary(job.id)?.audit !== undefined;
+  const summary = useJobSummary(job.id);
+  const isAudited = summary?.audit !== undefined;
+  const now = useWallClock();
   const isForced = useSnapshot(({ resources }) => resources?.value.anyway?.job === job.id);
   const isActive = job.state === 'running' || job.state === 'queued';
   const waits = isActive && job.open && undecidedCount(job.progress) <= 0;
@@ -49,6 +54,9 @@ export function ProgressCard({
     : isActive && !idle && !isStalled && committed > 0
       ? formatTimeLeft(job.progress.etaSeconds)
       : '';
+  const isAdvancing = isActive && !idle && !isStalled && !waits;
+  const warning =
+    summary && expiryWarning(summary, isAdvancing ? job.progress.etaSeconds : null, now);
   return (
     <section className="card stack" aria-label="Progress">
       <div className="between">
@@ -101,6 +109,8 @@ export function ProgressCard({
         {mine && !hasEnded(job) && job.state !== 'uploading' && !isUnknown ? (
           <CloseTabHint
             closable={job.closable}
+            warning={warning}
+            expiresAt={job.expiresAt}
             rest={
               isAudited
                 ? 'audited'
@@ -127,24 +137,27 @@ const closeTabMessages = {
   paused: 'You can close this tab. The job waits until you resume it.',
   forced:
     'Your machine computes while Lull is open in a tab. After that, the job is left to donors.',
-  stalled:
-    'You can close this tab. The job continues when it can, and its results then wait for you.',
-  idle: 'You can close this tab. The job waits for a donor, and its results then wait for you.',
-  '': 'You can close this tab. The job continues, and its results wait for you.',
+  stalled: 'You can close this tab. The job continues when it can.',
+  idle: 'You can close this tab. The job waits for a donor.',
+  '': 'You can close this tab. The job continues.',
 } as const;
 
 /** Whether the tab can be closed. Placed beside the legend, so that it causes no layout shift. */
 const CloseTabHint = ({
   closable,
+  warning,
+  expiresAt,
   rest,
 }: {
   closable: boolean;
+  warning: string | undefined;
+  expiresAt: number;
   rest: keyof typeof closeTabMessages;
 }) =>
   closable ? (
     <span className="sm">
-      <i className="dot tide" />
-      {closeTabMessages[rest]}
+      <i className={warning ? 'dot dusk' : 'dot tide'} />
+      {warning ?? `${closeTabMessages[rest]} It is kept until ${formatDay(expiresAt)}.`}
     </span>
   ) : (
     <span className="sm waits">

@@ -1,9 +1,16 @@
 import { describe, expect, it } from 'vitest';
-import { estimateDuration } from './duration-estimate.ts';
+import { estimateDuration, lifeWarning } from './duration-estimate.ts';
 import { firstMiddleLast } from '../../../kernel/lib/collections/first-middle-last.ts';
 import { pickTrialItems, type ObjectHeadReader } from './trial-items.ts';
 
 describe('the duration estimate', () => {
+  it('warns if it exceeds the default or the chosen time for which the job is kept', () => {
+    const dayMs = 86_400_000;
+    expect([lifeWarning(13 * dayMs, null), lifeWarning(20 * dayMs, 30 * dayMs)]).toEqual(['', '']);
+    expect(lifeWarning(15 * dayMs, null)).toMatch(/14 days .* extends it/);
+    expect(lifeWarning(3 * dayMs, 2 * dayMs)).toMatch(/2 days .* deleted unfinished/);
+  });
+
   it('divides the items among the cores and keeps a minimum uncertainty', () => {
     const message = estimateDuration(900, [100, 100, 100], 9)!;
     expect(message.likelyMs).toBeCloseTo(1_500 + 10_000 / 0.9, 0);

@@ -1,4 +1,6 @@
 // Estimates a job's duration from a local trial and the cores that the network offers now.
+import { plural } from '../../../data/text/format.ts';
+import { jobLifeMsDefault } from '../../../kernel/limits.ts';
 
 export interface DurationEstimate {
   /** The cores currently available. */
@@ -31,4 +33,14 @@ export function estimateDuration(
     fromMs: totalMs(Math.min(mean / 1.5, ...tookMs)),
     toMs: totalMs(Math.max(mean * 1.5, ...tookMs)),
   };
+}
+
+/** '' if the job is likely to end while it is certain to be kept. `keepMs` is null by default. */
+export function lifeWarning(likelyMs: number, keepMs: number | null): string {
+  const lifeMs = keepMs ?? jobLifeMsDefault;
+  if (likelyMs <= lifeMs) return '';
+  const days = plural(Number((lifeMs / 86_400_000).toFixed(1)), 'day');
+  return keepMs === null
+    ? `That exceeds the ${days} for which a job is certain to be kept. An open tab extends it: come back every few days.`
+    : `That exceeds the ${days} that you chose to keep it, so it would be deleted unfinished.`;
 }

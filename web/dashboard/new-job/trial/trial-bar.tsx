@@ -4,9 +4,10 @@ import { Notice } from '../../shell/shell.tsx';
 import { formatEstimate, formatTransfer, duration, plural } from '../../../data/text/format.ts';
 import type { CompiledDraft } from '../draft/compile-draft.ts';
 import type { Draft } from '../draft/draft.ts';
+import { parseOptions } from '../draft/option-draft.ts';
 import { useRoster } from '../../shell/use-roster.ts';
 import { useBundling } from '../submit/bundling-store.ts';
-import { estimateDuration } from './duration-estimate.ts';
+import { estimateDuration, lifeWarning } from './duration-estimate.ts';
 import { LongItemAdvice } from './long-item-advice.tsx';
 import { ReductionOutcome, TrialOutcome } from './trial-outcome.tsx';
 import { useTrial, type Trial } from './use-trial.ts';
@@ -89,7 +90,7 @@ function TrialReport({ draft, trial }: { draft: Draft; trial: Trial }) {
   return (
     <div className={isStale ? 'stack stale' : 'stack'}>
       {isStale ? <p className="mute sm">The job has changed since this trial: try again.</p> : null}
-      <Forecast tried={tried} of={items} />
+      <Forecast tried={tried} of={items} keepMs={keepMsOf(draft)} />
       <LongItemAdvice draft={draft} tried={tried} />
       <TrialOutcome tried={tried} values={values} />
       {reduction && <ReductionOutcome reduction={reduction} of={tried.items.length} />}
@@ -97,8 +98,18 @@ function TrialReport({ draft, trial }: { draft: Draft; trial: Trial }) {
   );
 }
 
+const keepMsOf = (draft: Draft) => (parseOptions(draft).values.expiresAt ?? null) as number | null;
+
 /** The job's estimated duration, from the trial and the cores that the network offers now. */
-function Forecast({ tried, of }: { tried: TrialResult; of: number | null }) {
+function Forecast({
+  tried,
+  of,
+  keepMs,
+}: {
+  tried: TrialResult;
+  of: number | null;
+  keepMs: number | null;
+}) {
   const cores = useRoster().value?.totals.cores;
   // An item that timed out gives no estimate, so explain the job's time limit instead.
   if (
@@ -117,12 +128,13 @@ function Forecast({ tried, of }: { tried: TrialResult; of: number | null }) {
     .map(({ tookMs }) => Math.max(0.05, tookMs));
   if (!tried.loaded || took.length === 0 || of === null || cores === undefined) return null;
   const expected = estimateDuration(of, took, cores);
+  const { likelyMs } = expected ?? estimateDuration(of, took, 1)!;
+  const warning = <b className="waits"> {lifeWarning(likelyMs, keepMs)}</b>;
   if (expected === null)
     return (
       <p className="forecast sm">
         <b>No cores are available right now,</b> so all {plural(of, 'item')} would wait for a donor.
-        On one core like this one, the job would take{' '}
-        {formatEstimate(estimateDuration(of, took, 1)!.likelyMs)}.
+        On one core like this one, the job would take {formatEstimate(likelyMs)}.{warning}
       </p>
     );
   const [from, to] = [formatEstimate(expected.fromMs), formatEstimate(expected.toMs)];
@@ -132,7 +144,7 @@ function Forecast({ tried, of }: { tried: TrialResult; of: number | null }) {
         All {plural(of, 'item')} would take {formatEstimate(expected.likelyMs)}
       </b>{' '}
       on the {plural(cores, 'core')} offered now{from === to ? '' : `: between ${from} and ${to}`},
-      if those machines are like this one.
+      if those machines are like this one.{warning}
     </p>
   );
 }
