@@ -8,7 +8,7 @@ import { browserRandom } from './adapters/browser/browser-random.ts';
 import { codecClient } from './adapters/workers/codec-client.ts';
 import { openStorage } from './adapters/storage/idb-storage.ts';
 import { electLeaderTab } from './adapters/profile/leader-election.ts';
-import { participationIn } from './adapters/profile/participation.ts';
+import { noParticipation, participationIn } from './adapters/profile/participation.ts';
 import { localDonorOf } from './adapters/profile/local-donor.ts';
 import { relayOnly } from './adapters/profile/relay-only-setting.ts';
 import { missingFeature, missingTransport } from './adapters/browser/feature-check.ts';
@@ -30,6 +30,7 @@ import {
 import { stubMachine, noSandbox } from './client/embed/stub-ports.ts';
 import { waitForEmbedder, type Embedder } from './client/embed/handshake.ts';
 import { EmbedHost } from './client/embed/host.ts';
+import { reportProgress } from './client/embed/progress-reports.ts';
 import {
   hasEphemeralStorage,
   identityNotKeptMessage,
@@ -60,6 +61,7 @@ async function serve({
   port,
   identity: imported,
   network: networkKeyHex,
+  progressOf,
 }: Embedder): Promise<void> {
   const missing = missingFeature();
   if (missing !== undefined) {
@@ -76,8 +78,14 @@ async function serve({
   const networkKey = networkKeyHex === null ? undefined : bytesOfHex(networkKeyHex);
   const network =
     networkKey === undefined ? publicNetwork : await networkIdOf(webDigest.sha256, networkKey);
+  // A reader of a job's progress has chosen nothing, so the frame keeps nothing and hides its address.
+  const isReader = progressOf !== null;
   const partitionFor = (importedId: string | null) =>
-    storagePartitionOf(origin, importedId, networkKey === undefined ? null : network);
+    storagePartitionOf(
+      isReader ? 'null' : origin,
+      importedId,
+      networkKey === undefined ? null : network,
+    );
   const ownName = partitionFor(null).identity;
   const opening =
     imported !== null
@@ -121,14 +129,20 @@ async function serve({
     (imported !== null || (identity.value.persistent && !isEphemeral));
   // A page without an origin, such as a file, has no identity to keep in any browser.
   if (!kept && partition.store !== null && identity.ok) warnOnConsole(identityNotKeptMessage);
-  new EmbedHost({
-    lull,
-    analyze: lazyAnalyzer,
-    port,
-    kernel,
-    exportIdentity: async () => hexOf(unwrap(await unwrap(identity).exportSeed())),
-    kept,
-  });
+  if (isReader)
+    reportProgress(lull, kernel, progressOf, {
+      isVisible: () => !document.hidden,
+      send: (report) => port.postMessage(report),
+    });
+  else
+    new EmbedHost({
+      lull,
+      analyze: lazyAnalyzer,
+      port,
+      kernel,
+      exportIdentity: async () => hexOf(unwrap(await unwrap(identity).exportSeed())),
+      kept,
+    });
   if (!site.ok) return kernel.failed(site.fault);
   if (!identity.ok) return kernel.failed(identity.fault);
   if (await isLinkReplaced(site.value, networkKey))
@@ -136,7 +150,7 @@ async function serve({
   const refusal = (await refusalBy(site.value, networkKey)) ?? missingTransport(site.value);
   if (refusal !== undefined) return kernel.failed({ code: 'refused', message: refusal });
   const relay = relayOnly();
-  const participation = participationIn(network);
+  const participation = isReader ? noParticipation : participationIn(network);
   // The frame has no button, so without a relay a page's first read has to connect it too.
   if (!participation.hasBegun())
     kernel.beginVisit(

@@ -151,6 +151,7 @@ describe('the site', () => {
 
   test.each([
     ['/sdk.js', 'text/javascript; charset=utf-8'],
+    ['/progress.js', 'text/javascript; charset=utf-8'],
     ['/sdk.d.ts', 'application/typescript; charset=utf-8'],
   ])('any page may import %s', async (path, type) => {
     const { headers } = await server.get(path, {

@@ -318,7 +318,7 @@ const isCachedByClient = ({ headers }: IncomingMessage, { etag }: SiteFile): boo
 
 /** The page that other sites embed. This is the only path that may be framed. */
 const embedPath = '/embed';
-const crossOriginPaths = new Set(['/sdk.js', '/sdk.d.ts']);
+const crossOriginPaths = new Set(['/sdk.js', '/sdk.d.ts', '/progress.js']);
 
 function headersOf(
   path: string,

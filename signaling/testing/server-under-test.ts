@@ -12,6 +12,7 @@ const siteFiles: Readonly<Record<string, string>> = {
   'sandbox.html': `<!doctype html><meta http-equiv="Content-Security-Policy" content="${sandboxPolicy}"><script>1</script>`,
   'embed.html': '<!doctype html><title>Lull for other pages</title>',
   'sdk.js': 'export const connect = 1;',
+  'progress.js': 'export {};',
   'sdk.d.ts': 'export declare const connect: 1;',
   'lull-1.2.3+b0a1b2c3d-py3-none-any.whl': 'wheel',
   'boot.xml': '<boot/>',

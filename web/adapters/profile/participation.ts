@@ -13,6 +13,13 @@ export interface Participation {
   onBegun(listener: () => void): Cancel;
 }
 
+/** It never begins, whatever the user has chosen in other pages. */
+export const noParticipation: Participation = {
+  hasBegun: () => false,
+  begin: () => undefined,
+  onBegun: () => () => undefined,
+};
+
 const keyOf = (network: string) => `lull-takes-part~${network}`;
 
 export function participationIn(

@@ -10,9 +10,11 @@ export interface Embedder {
   readonly identity: string | null;
   /** The key of a private network; null: the public one. */
   readonly network: string | null;
+  /** The id of the job whose progress is all that the page wants; null: it wants the API. */
+  readonly progressOf: string | null;
 }
 
-const isSecretOrNull = (value: unknown): value is string | null =>
+const isHexOrNull = (value: unknown): value is string | null =>
   value === null || (typeof value === 'string' && isHex64(value));
 
 /**
@@ -36,10 +38,10 @@ export function waitForEmbedder(frame: Window): Promise<Embedder> {
         data.version !== portVersion
       )
         return;
-      const { identity, network } = data as { identity: unknown; network: unknown };
-      if (!isSecretOrNull(identity) || !isSecretOrNull(network)) return;
+      const { identity, network, progressOf = null } = data as Record<string, unknown>;
+      if (!isHexOrNull(identity) || !isHexOrNull(network) || !isHexOrNull(progressOf)) return;
       frame.removeEventListener('message', listen);
-      resolve({ origin, port, identity, network });
+      resolve({ origin, port, identity, network, progressOf });
     };
     frame.addEventListener('message', listen);
     // The message reveals nothing, so any origin may receive it.

@@ -117,6 +117,7 @@ it('accepts one handshake, only from the parent frame, with the origin that the 
     { data: null },
     { data: { ...event.data, version: portVersion + 1 } },
     { data: { ...event.data, identity: 'x' } },
+    { data: { ...event.data, progressOf: 'x' } },
   ])
     listeners[0]!({ ...event, ...wrong, origin: 'https://evil.example' });
   listeners[0]!(event);
@@ -125,6 +126,7 @@ it('accepts one handshake, only from the parent frame, with the origin that the 
     port: 'port',
     identity: null,
     network: null,
+    progressOf: null,
   });
   expect(listeners).toEqual([]);
 });

@@ -299,6 +299,12 @@ test('a finished job shows how it was run, and is saved, shared and cloned', asy
   await dialog.shows('Only this machine can open this link');
   await dialog.click('Close');
   await page.stopsShowing('Share “triple”');
+  await menu.click('Show on your website');
+  const paste = page.part('dialog', 'Show the progress on your website');
+  expect(await copiedBy(paste, 'Copy lines')).toContain(
+    `<lull-progress><a href="${location.origin}/jobs/${job.id}">triple</a>`,
+  );
+  await paste.click('Close');
   await menu.click('Clone and edit');
   expect(location.pathname + location.search).toBe(`/jobs/new?from=${job.id}`);
 

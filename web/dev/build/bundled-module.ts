@@ -3,8 +3,15 @@ import { fileURLToPath } from 'node:url';
 import { build } from 'vite';
 import { recordPackages } from './bundled-packages.ts';
 
-/** Bundles a module and its dependencies into one ES module without imports. */
-export async function bundledModule(entry: URL, mode = 'production'): Promise<string> {
+/**
+ * Bundles a module and its dependencies into one ES module without imports. Without
+ * `moduleSideEffects`, a module whose exports are unused is left out entirely.
+ */
+export async function bundledModule(
+  entry: URL,
+  mode = 'production',
+  { moduleSideEffects = true } = {},
+): Promise<string> {
   const output = await build({
     configFile: false,
     root: fileURLToPath(new URL('.', entry)),
@@ -17,7 +24,10 @@ export async function bundledModule(entry: URL, mode = 'production'): Promise<st
       target: 'es2022',
       minify: true,
       // Vite leaves a library's whitespace, for bundlers. Browsers load this file as it is.
-      rolldownOptions: { output: { minify: true } },
+      rolldownOptions: {
+        output: { minify: true },
+        ...(!moduleSideEffects && { treeshake: { moduleSideEffects } }),
+      },
       modulePreload: false,
       lib: { entry: fileURLToPath(entry), formats: ['es'] },
     },

@@ -1,6 +1,6 @@
 /// <reference types="node" />
-// A Vite plugin that serves /sdk.js and /sdk.d.ts in development and emits them in a build. Their
-// names have no hash, because other sites import them.
+// A Vite plugin that serves the files for other sites in development, and emits them in a build.
+// Their names have no hash, because those sites import them.
 import type { Plugin } from 'vite';
 import { buildVersion } from './build-version.ts';
 import { sdkTypes } from './bundle-declarations.ts';
@@ -12,6 +12,15 @@ const virtualModules: Readonly<Record<string, () => string>> = {
   'virtual:build-version': () => `export const buildVersion = ${JSON.stringify(buildVersion())};`,
   'virtual:task-members': () => `export const taskMembers = ${JSON.stringify(taskMembers())};`,
   'virtual:sdk-examples': () => `export const sdkExamples = ${JSON.stringify(sdkExamples())};`,
+};
+
+const files: Readonly<Record<string, (mode: string) => Promise<string>>> = {
+  '/sdk.js': (mode) => sdkScript(mode),
+  '/sdk.d.ts': () => sdkTypes(),
+  '/progress.js': (mode) =>
+    bundledModule(new URL('../../client/sdk/remote/progress-element.ts', import.meta.url), mode, {
+      moduleSideEffects: false,
+    }),
 };
 
 export function sdkFiles(): Plugin {
@@ -27,14 +36,13 @@ export function sdkFiles(): Plugin {
     load: (id) => virtualModules[id.slice(1)]?.(),
     configureServer(server) {
       server.middlewares.use((request, response, next) => {
-        const path = (request.url ?? '').split('?', 1)[0];
+        const path = (request.url ?? '').split('?', 1)[0]!;
         if (path === '/embed') request.url = '/embed.html';
-        if (path !== '/sdk.js' && path !== '/sdk.d.ts') return next();
-        const making = path === '/sdk.js' ? sdkScript(mode) : sdkTypes();
-        making.then((text) => {
+        if (!Object.hasOwn(files, path)) return next();
+        files[path]!(mode).then((text) => {
           response.setHeader(
             'Content-Type',
-            path === '/sdk.js' ? 'text/javascript' : 'application/typescript',
+            path.endsWith('.js') ? 'text/javascript' : 'application/typescript',
           );
           response.setHeader('Access-Control-Allow-Origin', '*');
           response.end(text);
@@ -42,9 +50,11 @@ export function sdkFiles(): Plugin {
       });
     },
     async generateBundle() {
-      const [script, types] = await Promise.all([sdkScript(mode), sdkTypes()]);
-      this.emitFile({ type: 'asset', fileName: 'sdk.js', source: script });
-      this.emitFile({ type: 'asset', fileName: 'sdk.d.ts', source: types });
+      await Promise.all(
+        Object.entries(files).map(async ([path, make]) =>
+          this.emitFile({ type: 'asset', fileName: path.slice(1), source: await make(mode) }),
+        ),
+      );
     },
   };
 }

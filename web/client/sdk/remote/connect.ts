@@ -3,6 +3,7 @@ import { damagedLinkMessage, parseLink } from '../../../kernel/lib/identity/priv
 import { badInput, LullError } from '../errors.ts';
 import type { Lull } from '../../api/types.ts';
 import type { ConnectOptions, Net } from '../../api/connection-types.ts';
+import { hiddenFrame } from './hidden-frame.ts';
 import { portVersion, type WindowMessage } from './port-protocol.ts';
 import { runReduce } from './reduce-worker.ts';
 import { createPortConnection } from './remote-net.ts';
@@ -128,24 +129,4 @@ function openFrame(
         ? `${site} did not join a network in time.`
         : `${site} did not respond. ${unreachableHint(site, location.hostname)}`,
   };
-}
-
-function hiddenFrame(url: string): HTMLIFrameElement {
-  const frame = document.createElement('iframe');
-  frame.setAttribute('aria-hidden', 'true');
-  frame.tabIndex = -1;
-  frame.title = 'Lull';
-  // In the viewport but invisible, because browsers throttle frames that are not rendered.
-  Object.assign(frame.style, {
-    position: 'fixed',
-    left: '0',
-    bottom: '0',
-    width: '1px',
-    height: '1px',
-    border: '0',
-    opacity: '0',
-    pointerEvents: 'none',
-  });
-  frame.src = url;
-  return frame;
 }

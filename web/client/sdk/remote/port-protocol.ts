@@ -49,7 +49,22 @@ export type WindowMessage =
       readonly version: number;
       readonly identity: string | null;
       readonly network: string | null;
+      /** A job's id. The port then takes no calls, and sends only that job's `ProgressReport`. */
+      readonly progressOf?: string;
     };
+
+/** All that a page learns about a job that is not its own. */
+export type ProgressReport =
+  | {
+      readonly t: 'progress';
+      readonly state: 'running' | 'waiting' | 'paused' | 'done' | 'failed' | 'cancelled';
+      readonly done: number;
+      readonly failed: number;
+      readonly items: number;
+      readonly etaSeconds: number | null;
+    }
+  /** 'missing': peers are online, but none has the job or knows what became of it. */
+  | { readonly t: 'gone' | 'missing' | 'unreachable' };
 
 /** The page's own number for a job that this connection started; the job's id for any other. */
 export type JobKey = number | string;

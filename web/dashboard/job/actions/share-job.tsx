@@ -1,12 +1,33 @@
-import { useState, type MouseEvent } from 'react';
+import { useState, type MouseEvent, type ReactNode } from 'react';
 import { createPortal } from 'react-dom';
 import type { Job } from '../../../client/api/types.ts';
+import { ProgressDialog } from '../../share/progress-dialog.tsx';
 import { PageLinkDialog } from '../../share/share-dialog.tsx';
 
-/** The "Share this job" menu item. Its dialog is in a portal, so it outlives the menu. */
-export function ShareJob({ job }: { job: Job }) {
+/** The menu items that share a job. */
+export const ShareJob = ({ job: { id, name } }: { job: Job }) => (
+  <>
+    <DialogItem
+      label="Share this job"
+      dialog={(close) => <PageLinkDialog what="job" id={id} name={name} onClose={close} />}
+    />
+    <DialogItem
+      label="Show on your website"
+      dialog={(close) => <ProgressDialog id={id} name={name} onClose={close} />}
+    />
+  </>
+);
+
+/** Its dialog is in a portal, so it outlives the menu. */
+function DialogItem({
+  label,
+  dialog,
+}: {
+  label: string;
+  dialog: (close: () => void) => ReactNode;
+}) {
   const [open, setOpen] = useState(false);
-  const share = ({ currentTarget }: MouseEvent<HTMLButtonElement>) => {
+  const show = ({ currentTarget }: MouseEvent<HTMLButtonElement>) => {
     // The menu closes behind the dialog, so focus must return to the menu's button instead of this
     // item.
     currentTarget.closest('details')?.querySelector('summary')?.focus();
@@ -14,17 +35,12 @@ export function ShareJob({ job }: { job: Job }) {
   };
   return (
     <>
-      <button type="button" className="menu-item" onClick={share}>
-        Share this job
+      <button type="button" className="menu-item" onClick={show}>
+        {label}
       </button>
       {open
         ? createPortal(
-            <PageLinkDialog
-              what="job"
-              id={job.id}
-              name={job.name}
-              onClose={() => setOpen(false)}
-            />,
+            dialog(() => setOpen(false)),
             document.body,
           )
         : null}
