@@ -130,10 +130,10 @@ test('a job stays after its default date, and one click extends it', async () =>
 });
 
 test('a job that is likely to outlast its date gets a warning instead of a promise', async () => {
-  const net = await openGroup('months', { script: tripleIn(5_000) });
-  const job = await net.map(5_000_000);
+  const net = await openGroup('months');
+  const job = await net.map(2_000, { expiresAt: new Date(net.clock.wall() + 120_000) });
   const card = openPage(net, net.tabs[0]!, `/jobs/${job.id}`).part('region', 'Progress');
-  await card.shows('The job is certain to be kept only until');
+  await card.shows('before its likely end. Keep it longer');
   await card.stopsShowing('The job continues');
 });
 
