@@ -47,9 +47,9 @@ import { AnomaliesCard } from '../usage/anomalies-card.tsx';
 import { StatementCard } from '../usage/statement-card.tsx';
 import { InputNotes } from './status/input-notes.tsx';
 import { CollapsibleCard } from '../components/collapsible-card.tsx';
-import { HelpCard } from './project/help-card.tsx';
-import { HelpersCard } from './project/helpers-card.tsx';
-import { ProjectPurpose } from './project/project-purpose.tsx';
+import { HelpCard } from '../project/help-card.tsx';
+import { HelpersCard } from '../project/helpers-card.tsx';
+import { ProjectPurpose } from '../project/project-purpose.tsx';
 import { hasLocalWork } from '../../kernel/lib/jobs/item-counts.ts';
 
 export function JobPage({ id }: { id: string }) {

@@ -8,7 +8,7 @@ import type { MemoryState } from '../../../protocol/contracts/executor.ts';
 import type { JobSummary } from '../../../protocol/contracts/ledger.ts';
 import { largeItemBytesOf } from '../../../protocol/jobs/job-manifest.ts';
 import type { ResultBlobs } from '../commit/part-commit.ts';
-import { declaredMiBOf } from '../../../protocol/donors/job-filter.ts';
+import { declaredMiBOf } from '../../../protocol/contracts/job-filter.ts';
 import type { ClaimedParts } from './claimed-parts.ts';
 
 type BudgetedJob = Pick<JobSummary, 'id' | 'manifest'>;

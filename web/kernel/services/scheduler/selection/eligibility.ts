@@ -5,7 +5,7 @@ import type { ResourceState } from '../../../protocol/contracts/resources.ts';
 import type { ExclusionCode } from '../../../protocol/donors/job-exclusions.ts';
 import type { ReasonCode } from '../../../protocol/donors/idle-reasons.ts';
 import { isVoted } from '../../../protocol/jobs/job-manifest.ts';
-import { filterReasonOf } from '../../../protocol/donors/job-filter.ts';
+import { filterReasonOf } from '../../../protocol/contracts/job-filter.ts';
 
 /** Why this tab is backing off from a job. */
 export type JobBackoffCode = Extract<

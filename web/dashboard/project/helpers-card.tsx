@@ -1,17 +1,17 @@
 // Who has helped with a job, and the visitor's own part of it.
 import { useCallback } from 'react';
-import type { Job, Overview } from '../../../client/api/types.ts';
-import type { Team } from '../../../kernel/lib/identity/team-link-and-mark.ts';
-import { totalCount } from '../../../kernel/lib/jobs/item-counts.ts';
-import { hasEnded } from '../../../kernel/lib/jobs/terminal-states.ts';
-import { count, percent, plural } from '../../../data/text/format.ts';
-import { TableHead } from '../../components/table-head.tsx';
-import { PeerName, Skeleton } from '../../components/widgets.tsx';
-import { useDeps } from '../../shell/deps.ts';
-import { Link } from '../../shell/router.tsx';
-import { usePolled } from '../../shell/use-polled.ts';
-import { teamDisplayName } from '../../usage/team-messages.ts';
-import { useTeam } from '../../usage/use-team.ts';
+import type { Job, Overview } from '../../client/api/types.ts';
+import type { Team } from '../../kernel/lib/identity/team-link-and-mark.ts';
+import { totalCount } from '../../kernel/lib/jobs/item-counts.ts';
+import { hasEnded } from '../../kernel/lib/jobs/terminal-states.ts';
+import { count, percent, plural } from '../../data/text/format.ts';
+import { TableHead } from '../components/table-head.tsx';
+import { PeerName, Skeleton } from '../components/widgets.tsx';
+import { useDeps } from '../shell/deps.ts';
+import { Link } from '../shell/router.tsx';
+import { usePolled } from '../shell/use-polled.ts';
+import { teamDisplayName } from '../usage/team-messages.ts';
+import { useTeam } from '../usage/use-team.ts';
 
 const rowsMax = 10;
 const teamPollMs = 10_000;

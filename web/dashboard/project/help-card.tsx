@@ -1,16 +1,16 @@
 // Lets a visitor start and stop helping with somebody else's job.
 import { useState } from 'react';
-import type { IdentityId } from '../../../kernel/lib/ids.ts';
-import { hasEnded } from '../../../kernel/lib/jobs/terminal-states.ts';
-import type { JobSummary } from '../../../kernel/protocol/contracts/ledger.ts';
-import type { ResourceState } from '../../../kernel/protocol/contracts/resources.ts';
-import { ErrorMessage } from '../../components/form-fields.tsx';
-import { Steady } from '../../components/steady.tsx';
-import { donationStatusOf } from '../../donate/donation-status.ts';
-import { withoutId } from '../../moderation/id-lists.ts';
-import { useCommand, useDeps, useSnapshot } from '../../shell/deps.ts';
-import { Link } from '../../shell/router.tsx';
-import { useEditedLimits } from '../../shell/use-edited-limits.ts';
+import type { IdentityId } from '../../kernel/lib/ids.ts';
+import { hasEnded } from '../../kernel/lib/jobs/terminal-states.ts';
+import type { JobSummary } from '../../kernel/protocol/contracts/ledger.ts';
+import type { ResourceState } from '../../kernel/protocol/contracts/resources.ts';
+import { ErrorMessage } from '../components/form-fields.tsx';
+import { Steady } from '../components/steady.tsx';
+import { donationStatusOf } from '../donate/donation-status.ts';
+import { withoutId } from '../moderation/id-lists.ts';
+import { useCommand, useDeps, useSnapshot } from '../shell/deps.ts';
+import { Link } from '../shell/router.tsx';
+import { useEditedLimits } from '../shell/use-edited-limits.ts';
 import { helpStateOf, limitsToHelp } from './help-choice.ts';
 import { HelpDialog } from './help-dialog.tsx';
 import { OthersField } from './others-field.tsx';

@@ -1,7 +1,7 @@
-import type { IdentityId } from '../../../kernel/lib/ids.ts';
-import { plural } from '../../../data/text/format.ts';
-import { Checkbox } from '../../components/form-fields.tsx';
-import { useLabelOf } from '../../shell/use-label-of.ts';
+import type { IdentityId } from '../../kernel/lib/ids.ts';
+import { plural } from '../../data/text/format.ts';
+import { Checkbox } from '../components/form-fields.tsx';
+import { useLabelOf } from '../shell/use-label-of.ts';
 
 /** Asks whether strangers' jobs may run too, and says what runs without them. */
 export function OthersField({

@@ -1,5 +1,5 @@
-import type { JobManifest } from '../../../kernel/protocol/jobs/job-manifest.ts';
-import { Purpose } from '../../components/job-purpose.tsx';
+import type { JobManifest } from '../../kernel/protocol/jobs/job-manifest.ts';
+import { Purpose } from '../components/job-purpose.tsx';
 
 /** A job's purpose as a visitor reads it: anyone can submit a job under any name. */
 export const ProjectPurpose = ({ manifest }: { manifest: JobManifest | undefined }) => (

@@ -1,20 +1,20 @@
 // Asks a visitor of a job's page for consent to donate.
 import { useState } from 'react';
-import { sanitizeDisplayName } from '../../../kernel/lib/identity/sanitize-display-name.ts';
-import type { JobManifest } from '../../../kernel/protocol/jobs/job-manifest.ts';
-import type { ResourceState } from '../../../kernel/protocol/contracts/resources.ts';
-import { Dialog } from '../../components/dialog.tsx';
-import { ErrorMessage } from '../../components/form-fields.tsx';
-import { RelayOnlyField } from '../../donate/limits/relay-only-field.tsx';
-import { WasmField } from '../../donate/limits/wasm-field.tsx';
-import { PrivacyDisclosure } from '../../donate/privacy-disclosure.tsx';
-import { NameField } from '../../invitation/name-field.tsx';
-import { TermsList } from '../../invitation/terms-list.tsx';
-import { termsOfLimits } from '../../invitation/terms.ts';
-import { AboutSite } from '../../settings/about-site.tsx';
-import { useCommand, useDeps } from '../../shell/deps.ts';
-import { otherProgramsNotice, useIdleDetection } from '../../shell/idle-detection.ts';
-import { startDonating } from '../../shell/start-donating.ts';
+import { sanitizeDisplayName } from '../../kernel/lib/identity/sanitize-display-name.ts';
+import type { JobManifest } from '../../kernel/protocol/jobs/job-manifest.ts';
+import type { ResourceState } from '../../kernel/protocol/contracts/resources.ts';
+import { Dialog } from '../components/dialog.tsx';
+import { ErrorMessage } from '../components/form-fields.tsx';
+import { RelayOnlyField } from '../donate/limits/relay-only-field.tsx';
+import { WasmField } from '../donate/limits/wasm-field.tsx';
+import { PrivacyDisclosure } from '../donate/privacy-disclosure.tsx';
+import { NameField } from '../invitation/name-field.tsx';
+import { TermsList } from '../invitation/terms-list.tsx';
+import { termsOfLimits } from '../invitation/terms.ts';
+import { AboutSite } from '../settings/about-site.tsx';
+import { useCommand, useDeps } from '../shell/deps.ts';
+import { otherProgramsNotice, useIdleDetection } from '../shell/idle-detection.ts';
+import { startDonating } from '../shell/start-donating.ts';
 import { helpsOthersAtFirst, limitsToHelp } from './help-choice.ts';
 import { OthersField } from './others-field.tsx';
 

@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
-import { identityId } from '../../../kernel/lib/ids.ts';
-import { TestNetwork, tripleIn, type Tab } from '../../../client/sdk/testing/test-network.ts';
-import { navigate } from '../../shell/router.tsx';
-import { openPage, pageSnapshots } from '../../testing/test-page.ts';
+import { identityId } from '../../kernel/lib/ids.ts';
+import { TestNetwork, tripleIn, type Tab } from '../../client/sdk/testing/test-network.ts';
+import { navigate } from '../shell/router.tsx';
+import { openPage, pageSnapshots } from '../testing/test-page.ts';
 
 const othersLabel = 'Help other projects too';
 const resourcesNow = () => pageSnapshots().getState().resources?.value;

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { groupId, identityId, jobId } from '../../lib/ids.ts';
-import type { JobSummary } from '../contracts/ledger.ts';
+import type { JobSummary } from './ledger.ts';
 import { filterReasonOf, type JobFilter } from './job-filter.ts';
 
 const [me, friend, stranger] = ['a', 'b', 'c'].map((digit) => identityId(digit.repeat(64))) as [

@@ -3,9 +3,9 @@ import type { IdentityId } from '../../lib/ids.ts';
 import { itemCopies } from '../../limits.ts';
 import { largeItemBytesOf } from '../jobs/job-manifest.ts';
 import { mathFingerprint } from '../../lib/verification/math-fingerprint.ts';
-import type { JobSummary } from '../contracts/ledger.ts';
-import type { Limits } from '../contracts/resources.ts';
-import type { ExclusionCode } from './job-exclusions.ts';
+import type { JobSummary } from './ledger.ts';
+import type { Limits } from './resources.ts';
+import type { ExclusionCode } from '../donors/job-exclusions.ts';
 
 export type JobFilter = Pick<Limits, 'jobs' | 'follow' | 'never' | 'memoryMiB'>;
 
