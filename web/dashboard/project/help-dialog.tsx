@@ -70,7 +70,7 @@ export function HelpDialog({
         </details>
       </div>
       <ErrorMessage>{error}</ErrorMessage>
-      <div className="actions">
+      <div className="actions help-answers">
         <button type="button" className="btn ghost" onClick={onClose}>
           Not now
         </button>
