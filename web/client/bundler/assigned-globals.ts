@@ -3,7 +3,7 @@
 import { analyze, type Reference } from 'eslint-scope';
 import type { Program } from 'acorn';
 import type { Plugin } from './plugin.ts';
-import { nodeGlobals } from './global-shims.ts';
+import { nodeGlobals } from '../../data/text/code/global-shims.ts';
 import { shimPrefix } from './polyfills.ts';
 import {
   applyEdits,

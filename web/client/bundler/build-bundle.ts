@@ -7,7 +7,7 @@ import { badInput } from '../sdk/errors.ts';
 import { AssetCollector } from './asset-collector.ts';
 import { assignedGlobalsPlugin } from './assigned-globals.ts';
 import { footerOf } from './bundle-footer.ts';
-import { globalShimsFor, parsesUrls } from './global-shims.ts';
+import { globalShimsFor, parsesUrls } from '../../data/text/code/global-shims.ts';
 import { host, setHost, type BundlerHost } from './host.ts';
 import { ImportTracker } from './import-tracker.ts';
 import { filesToPreload, jobFilesModule } from './job-files.ts';

@@ -4,7 +4,7 @@ import { withTaskAt } from '../../data/text/code/task-passing.ts';
 import { checkModule } from '../api/check-module.ts';
 import { badInput, LullError } from '../sdk/errors.ts';
 import type { Builder, BuiltBundle, BundleOptions } from './build-bundle.ts';
-import { mayNeedPolyfills } from './global-shims.ts';
+import { mayNeedPolyfills } from '../../data/text/code/global-shims.ts';
 
 export interface Bundle extends Omit<BuiltBundle, 'calledText' | 'ownCode'> {
   /**

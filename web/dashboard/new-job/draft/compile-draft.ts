@@ -25,7 +25,9 @@ export async function compileDraft(written: Draft): Promise<CompiledDraft> {
     try {
       const compiled = await compileModule(source);
       if (field === 'Comparison' && (await needsBundling(compiled)))
-        throw new Error('A comparison cannot import. Write all of it here.');
+        throw new Error(
+          'A comparison cannot import. It cannot use Node’s globals either. Write all of it here.',
+        );
       return compiled;
     } catch (error) {
       errors.push({ field, message: (error as Error).message });

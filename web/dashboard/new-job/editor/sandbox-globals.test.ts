@@ -13,9 +13,9 @@ describe('diagnostics for globals', () => {
     expect(messages('let fetch; fetch()')).toEqual([]);
     expect(messages('JSON.fetch; typeof window; new Blob()')).toEqual([]);
   });
-  it('leave the globals of a module with imports to the bundler', () => {
-    expect(messages('Buffer.from([])')).toEqual(["warning: Import Buffer from 'node:buffer'."]);
-    expect(messages("import 'pngjs'; Buffer.from([])")).toEqual([]);
+  it('leave to the bundler the globals that it supplies, and all of a module with imports', () => {
+    expect(messages('Buffer.from([])')).toEqual([]);
+    expect(messages("import 'pngjs'; global.a")).toEqual([]);
   });
   it("flag the donor's clock", () => {
     expect(messages('Date.now()')[0]).toMatch(/^info: Use task.now\(\)/);

@@ -1,4 +1,5 @@
 // The globals that the sandbox has and lacks, for the editor's completion and diagnostics.
+import { mayNeedPolyfills } from '../../../data/text/code/global-shims.ts';
 import { hasImports } from '../../../data/text/code/has-imports.ts';
 import type { ParsedModule } from '../../../data/text/code/parsed-module.ts';
 import { allowedGlobals, existsOnDonors } from '../../../data/values/allowed-globals.ts';
@@ -15,10 +16,10 @@ export function globalDiagnostics(module: ParsedModule): CodeDiagnostic[] {
       return { ...spanOf(parent!), severity: 'info', message };
     }
     const isFeatureTest = parent?.type === 'UnaryExpression' && parent.operator === 'typeof';
-    if (existsOnDonors(use.name) || isFeatureTest || isBundled) return [];
-    const message = ['Buffer', 'process'].includes(use.name)
-      ? `Import ${use.name} from 'node:${use.name.toLowerCase()}'.`
-      : `${use.name} is not defined in the sandbox, which has no network, page, storage or Workers.`;
+    // A bundle's `fetch` reads only the job's files, which is rarely what its author expects.
+    const isSupplied = mayNeedPolyfills(use.name) && !/^(?:fetch|XMLHttpRequest)$/.test(use.name);
+    if (existsOnDonors(use.name) || isFeatureTest || isBundled || isSupplied) return [];
+    const message = `${use.name} is not defined in the sandbox, which has no network, page, storage or Workers.`;
     return { ...spanOf(use), severity: 'warning', message };
   });
 }

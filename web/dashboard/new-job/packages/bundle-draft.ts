@@ -14,7 +14,7 @@ import { runBundling, type BundlingRun } from '../submit/bundling-store.ts';
 export interface BundledDraft {
   /** The draft as it was written, with the versions that were used. */
   readonly draft: Draft;
-  /** Each of these is absent if it imports nothing. */
+  /** Each of these is absent if it runs as it is. */
   readonly code?: StepBundle | undefined;
   readonly reduce?: StepBundle | undefined;
   /** The ids of the packages that are used, although the form showed a list without them. */
@@ -27,7 +27,7 @@ const reducePath = 'reduce step.ts';
 /** Any other lock may be a stranger's, and list whatever they like. */
 const bundledLocks = new WeakSet<Lock>();
 
-const imports = async (source: string) => needsBundling(await compileModule(source));
+const isBundled = async (source: string) => needsBundling(await compileModule(source));
 const idsIn = (locks: readonly Lock[]) => locks.flatMap(packagesIn).map(idOf);
 
 /**
@@ -42,9 +42,9 @@ export async function bundleDraft(
   { signal, isUpdate = false }: { signal: AbortSignal; isUpdate?: boolean },
 ): Promise<BundledDraft> {
   const isJs = draft.runtime === 'js';
-  const bundlesCode = isJs && (await imports(draft.code.js));
+  const bundlesCode = isJs && (await isBundled(draft.code.js));
   const bundlesReduce =
-    descriptorOf(draft.runtime).reducesIn === 'js' && (await imports(draft.reduce));
+    descriptorOf(draft.runtime).reducesIn === 'js' && (await isBundled(draft.reduce));
 
   const bundle = async (run: BundlingRun): Promise<BundledDraft> => {
     // A bundling that this one has waited for may have chosen versions.

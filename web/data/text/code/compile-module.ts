@@ -2,6 +2,7 @@
 // pages reach this file through lazy-compiler.ts.
 import { parse } from 'acorn';
 import { CodeError, positionAt } from './code-error.ts';
+import { mayNeedPolyfills } from './global-shims.ts';
 import { hasImports } from './has-imports.ts';
 import { ParsedModule } from './parsed-module.ts';
 import { stripTypes } from './typescript/strip-types.ts';
@@ -20,10 +21,14 @@ export function toJavaScript(source: string): string {
   return javascript;
 }
 
-/** The pattern saves parsing most modules. */
-export const importsModules = (javascript: string): boolean =>
-  /\b(?:import|from|require)\s*(?:\(\s*)?['"/]/.test(javascript) &&
-  hasImports(new ParsedModule(javascript));
+/** Whether the module has imports, or uses a global that only a bundle supplies. */
+export function needsBundler(javascript: string): boolean {
+  // These patterns save parsing most modules.
+  const mayImport = /\b(?:import|from|require)\s*(?:\(\s*)?['"/]/.test(javascript);
+  if (!mayImport && !mayNeedPolyfills(javascript)) return false;
+  const module = new ParsedModule(javascript);
+  return hasImports(module) || [...module.freeNames.keys()].some(mayNeedPolyfills);
+}
 
 function syntaxErrorIn(code: string): CodeError | undefined {
   try {

@@ -24,7 +24,7 @@ export async function compileModule(source: string): Promise<string> {
 
 /** Whether compiled code needs the bundler. */
 export const needsBundling = async (javascript: string): Promise<boolean> =>
-  javascript.length <= codeBytesMax && (await loadCompiler()).importsModules(javascript);
+  javascript.length <= codeBytesMax && (await loadCompiler()).needsBundler(javascript);
 
 /**
  * Returns the attached source if it compiles to exactly this code, and otherwise the code itself.
