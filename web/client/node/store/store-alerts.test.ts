@@ -74,3 +74,14 @@ test("only the chosen owners' ends are reported, and none again after a restart"
   await net.clock.advance(minuteMs);
   expect(later).toEqual(['new done: 0 results, 1 item failed.']);
 });
+
+test('a job stalls when its whole group has left a store of another group behind', async () => {
+  const net = await TestNetwork.open('other group', { groups: 1, size: 2 });
+  const group = [...net.tabs];
+  const alerts = watch(net, await net.join('store', false, { profileRole: 'store' }));
+  const job = await net.map(100);
+  await net.eventually(() => job.progress.committed > 0);
+  await net.kill(group);
+  await net.eventually(() => alerts.length > 0);
+  expect(alerts).toEqual([expect.stringMatching(/^triple stalled/)]);
+});
