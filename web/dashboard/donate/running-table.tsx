@@ -55,7 +55,7 @@ export function RunningTable() {
             ['From', 'wide'],
             ['Parts', 'wide'],
             'State',
-            ['Your parts', 'wide'],
+            ['Parts done', 'wide'],
             { unseen: 'More' },
           ]}
         />

@@ -54,7 +54,8 @@ export const partialReducer = (bus: () => Bus): PartialReducer => ({
     const { id, items, committed } = await (job as JobHandle).lifecycle.loaded();
     const sizes: number[] = [];
     for (let sample = 0; sample < sizeSamples; sample++) {
-      const from = Math.floor((sample * committed) / sizeSamples);
+      // The first part is avoided, because it is tiny and so consists mostly of overhead.
+      const from = Math.floor(((sample + 0.5) * committed) / sizeSamples);
       const reply = await ledgerClient.listDecided(bus(), { job: id, from, end: items, max: 1 });
       const [span] = valueOf(reply, 'The ledger did not respond').body.spans;
       if (span?.outcome !== 'ok') continue;
