@@ -422,7 +422,7 @@ test("outside formats/, a manifest's version only picks an engine's semantics", 
     .filter((file) => !isTest(file) && !/^(e2e|web\/(sim|kernel\/formats))\//.test(file))
     .filter((file) => /manifest[!?]?\.v\b/i.test(withoutComments(read(file))));
   expect(readers).toEqual([
-    'web/client/sdk/jobs/job-view.ts',
+    'web/client/sdk/results/reduce-step.ts',
     'web/kernel/protocol/sandbox/clock-and-seed-semantics.ts',
   ]);
 });

@@ -2,7 +2,7 @@
 import { callCodeReader } from '../client/sdk/inputs/call-code-reader.ts';
 import { catchUpJob } from '../client/sdk/jobs/catch-up.ts';
 import { readNumbering } from '../client/sdk/jobs/read-numbering.ts';
-import { partialReducer } from '../client/sdk/results/partial-reduce.ts';
+import { partialReducer } from '../client/sdk/jobs/partial-reduce.ts';
 import { objectSource } from '../dashboard/sources/object-source.ts';
 import { donorSource } from '../dashboard/sources/donor-source.ts';
 import { resultHealthSource } from '../dashboard/sources/result-health.ts';

@@ -3,7 +3,7 @@ import { createContext, useContext, useEffect, useState } from 'react';
 import { useStore } from 'zustand';
 import type { JobSelection, JobSummary } from '../../kernel/protocol/contracts/ledger.ts';
 import type { pythonPackages } from '../../client/sdk/runtimes/python-packages.ts';
-import type { PartialReducer } from '../../client/sdk/results/partial-reduce.ts';
+import type { PartialReducer } from '../../client/sdk/jobs/partial-reduce.ts';
 import type { BundleScript } from '../../client/bundler/page/script-bundle.ts';
 import type { Lull } from '../../client/api/types.ts';
 import type { summarizeTable } from '../../data/text/table/summary.ts';

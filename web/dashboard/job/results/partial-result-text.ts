@@ -1,6 +1,6 @@
 // Describes what a partial result covers, and what running a reduce step downloads. Pure.
 import type { Job } from '../../../client/api/types.ts';
-import type { Gap, PartialResult } from '../../../client/sdk/results/partial-reduce.ts';
+import type { Gap, PartialResult } from '../../../client/sdk/jobs/partial-reduce.ts';
 import { bytes, count, plural } from '../../../data/text/format.ts';
 import { sharedFilesOf, type JobManifest } from '../../../kernel/protocol/jobs/job-manifest.ts';
 import { pythonDownloadMB } from '../../formatting/python-download.ts';

@@ -1,7 +1,7 @@
 // Runs the reduce step of a job that lacks results, on request.
 import { useEffect, useRef, useState } from 'react';
 import type { Job } from '../../../client/api/types.ts';
-import type { PartialResult } from '../../../client/sdk/results/partial-reduce.ts';
+import type { PartialResult } from '../../../client/sdk/jobs/partial-reduce.ts';
 import { count, plural } from '../../../data/text/format.ts';
 import { hasEnded } from '../../../kernel/lib/jobs/terminal-states.ts';
 import { IsPartialContext } from '../../charts/figure-saving.ts';

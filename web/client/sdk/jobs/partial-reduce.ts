@@ -7,9 +7,9 @@ import { evaluationBytesMax } from '../../../kernel/limits.ts';
 import type { Bus } from '../../../kernel/service.ts';
 import type { Job, Result, Span } from '../../api/types.ts';
 import { valueOf } from '../errors.ts';
-import type { JobHandle } from '../jobs/job-handle.ts';
+import type { JobHandle } from './job-handle.ts';
 import { fetchObjectManifest } from '../storage/put-get-objects.ts';
-import { fetchReduceStep, PackedValues, runReduceStep } from './reduce-step.ts';
+import { fetchReduceStep, PackedValues, runReduceStep } from '../results/reduce-step.ts';
 
 const itemsPerReadMax = 4_000;
 const bytesPerRead = 4 * 1024 * 1024;
