@@ -91,7 +91,11 @@ function Dashboard() {
     return invite?.kind === 'damaged' ? (
       <DamagedLinkPage />
     ) : (
-      <PrivateSitePage refusal={siteRefusal} />
+      <>
+        <PrivateSitePage refusal={siteRefusal} />
+        {/* A link of `lull open` brings the key, which the browser takes only after this prompt. */}
+        <ControlPrompt />
+      </>
     );
   if (startupError !== undefined && siteRefusal === undefined)
     return <ErrorPage what="Lull could not start" toDo={startupError} />;

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { nameOf } from '../../kernel/lib/identity/generated-names.ts';
-import { inviteFragment } from '../../kernel/lib/identity/invite-link.ts';
+import { inviteFragment, privateSiteMessage } from '../../kernel/lib/identity/invite-link.ts';
 import { someIdentity } from '../../kernel/testing/fake-jobs.ts';
 import { TestNetwork } from '../../client/sdk/testing/test-network.ts';
 import { openPage, pageSnapshots, publicProfile } from '../testing/test-page.ts';
@@ -110,6 +110,14 @@ test('a link of `lull open` asks before it changes the identity and the network'
   const { page, identity, confirm } = await openSettings('control', { control });
   await page.part('dialog').shows('moves from the public network to Lab');
   await page.part('dialog').shows(`The key of ${nameOf(identity)} stays in this browser`);
+  expect(await confirm(`Become ${nameOf(other)}`)).toEqual(['bringIn', otherSeed, lab]);
+});
+
+test('a link of `lull open` also asks on a private site, which has refused the browser', async () => {
+  const control = controlOf({ seed: otherSeed, network: lab });
+  const { page, confirm } = await openSettings('refused', { control });
+  pageSnapshots().setState({ siteRefusal: privateSiteMessage });
+  await page.shows('You need an invitation');
   expect(await confirm(`Become ${nameOf(other)}`)).toEqual(['bringIn', otherSeed, lab]);
 });
 
