@@ -322,7 +322,12 @@ function FoundJob({ job }: { job: Job }) {
       ) : null}
       {picture === null && job.hasReduce ? <ReduceCard job={job} mine={mine} /> : null}
       {isVisitor ? (
-        <HelpersCard job={job} overview={isLoading ? null : overview} self={own} />
+        <HelpersCard
+          job={job}
+          manifest={manifest}
+          overview={isLoading ? null : overview}
+          self={own}
+        />
       ) : (
         workCards
       )}

@@ -68,7 +68,7 @@ function Help({ job, self, resources }: Props) {
           {ended ? (
             <p>This job has ended. Your tab still donates.</p>
           ) : isHelping ? (
-            <HelpStatus resources={resources} />
+            <HelpStatus job={job} resources={resources} />
           ) : (
             <p>
               {resources.donating
@@ -98,10 +98,11 @@ function Help({ job, self, resources }: Props) {
   );
 }
 
-function HelpStatus({ resources }: Pick<Props, 'resources'>) {
+function HelpStatus({ job, resources }: Omit<Props, 'self'>) {
   const running = useSnapshot((snapshot) => snapshot.running.value);
   const waitingFor = useSnapshot((snapshot) => snapshot.contributed.waitingFor);
   const { heading, message } = donationStatusOf(resources, running, 0, waitingFor);
+  const staysAtHome = job.away === true && job.sharding === undefined && job.state !== 'paused';
   return (
     <>
       <p>
@@ -110,6 +111,12 @@ function HelpStatus({ resources }: Pick<Props, 'resources'>) {
       <p className="mute sm">
         {heading}. {message}
       </p>
+      {staysAtHome ? (
+        <p className="mute sm">
+          Another group of machines has this job. Your tab gets a part only if they cannot finish it
+          soon.
+        </p>
+      ) : null}
     </>
   );
 }

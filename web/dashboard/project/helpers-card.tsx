@@ -4,10 +4,11 @@ import type { Job, Overview } from '../../client/api/types.ts';
 import type { Team } from '../../kernel/lib/identity/team-link-and-mark.ts';
 import { totalCount } from '../../kernel/lib/jobs/item-counts.ts';
 import { hasEnded } from '../../kernel/lib/jobs/terminal-states.ts';
+import { quorumOf, type JobManifest } from '../../kernel/protocol/jobs/job-manifest.ts';
 import { count, percent, plural } from '../../data/text/format.ts';
 import { TableHead } from '../components/table-head.tsx';
 import { PeerName, Skeleton } from '../components/widgets.tsx';
-import { useDeps } from '../shell/deps.ts';
+import { useDeps, useSnapshot } from '../shell/deps.ts';
 import { Link } from '../shell/router.tsx';
 import { usePolled } from '../shell/use-polled.ts';
 import { teamDisplayName } from '../usage/team-messages.ts';
@@ -21,22 +22,25 @@ const partOf = (job: Job, items: number) =>
 
 export function HelpersCard({
   job,
+  manifest,
   overview,
   self,
 }: {
   job: Job;
+  manifest: JobManifest | undefined;
   /** null while the job's history is loading. */
   overview: Overview | null;
   self: string | undefined;
 }) {
   const { team } = useTeam();
+  const isVoted = manifest !== undefined && quorumOf(manifest) > 1;
   return (
     <section className="card stack" aria-label="Who has helped">
       <h2>Who has helped</h2>
       {overview === null || (overview.contributors.length === 0 && job.progress.committed > 0) ? (
         <Skeleton lines={3} />
       ) : (
-        <People job={job} overview={overview} self={self} />
+        <People job={job} overview={overview} self={self} isVoted={isVoted} />
       )}
       {team === null ? (
         <p className="mute sm">
@@ -53,22 +57,37 @@ function People({
   job,
   overview: { contributors, unattributed },
   self,
+  isVoted,
 }: {
   job: Job;
   overview: Overview;
   self: string | undefined;
+  /** Several donors compute an item, and the ledger credits only one of them. */
+  isVoted: boolean;
 }) {
+  const ownNames = useSnapshot((snapshot) => snapshot.ownNames);
   if (contributors.length === 0)
     return <p className="mute">Nobody has finished an item{hasEnded(job) ? '' : ' yet'}.</p>;
   const own = contributors.find(({ identity }) => identity === self);
   const rows = contributors
     .map((contributor, index) => ({ ...contributor, rank: index + 1 }))
     .filter(({ identity, rank }) => rank <= rowsMax || identity === self);
+  const notes = [
+    isVoted && 'Donors check each other’s results, and each item counts for only one of them.',
+    rows.some(({ identity }) => ownNames[identity] !== undefined) &&
+      'Donors choose the names in quotation marks themselves.',
+    unattributed !== undefined &&
+      `The donors of ${plural(unattributed, 'item')} are not known here, so these figures are too low.`,
+  ].filter(Boolean);
   return (
     <>
       <p>
         {plural(contributors.length, 'donor')}.{' '}
-        {own === undefined ? null : <b>You computed {partOf(job, own.items)}.</b>}
+        {own === undefined ? null : (
+          <b>
+            {isVoted ? 'You are credited with' : 'You computed'} {partOf(job, own.items)}.
+          </b>
+        )}
       </p>
       <div className="scroll">
         <table className="compact">
@@ -87,12 +106,7 @@ function People({
           </tbody>
         </table>
       </div>
-      <p className="mute sm">
-        Donors choose the names in quotation marks themselves.
-        {unattributed === undefined
-          ? ''
-          : ` The donors of ${plural(unattributed, 'item')} are not known here, so these figures are too low.`}
-      </p>
+      {notes.length === 0 ? null : <p className="mute sm">{notes.join(' ')}</p>}
     </>
   );
 }

@@ -34,6 +34,7 @@ test('a stranger helps after a consent, sees their own and their team’s share,
   await dialog.click('Start helping');
   const helpers = page.part('region', 'Who has helped');
   await helpers.shows(/You computed \d items?, <\s0.1\s% of the job.*“Ada” \(you\)/);
+  await helpers.shows('Donors choose the names in quotation marks');
   await helpers.shows(/Your team, .*Otters.*, computed [1-9]/);
   expect(resourcesNow()?.limits).toMatchObject({ jobs: 'followed', follow: [identityOf(owner)] });
   expect(unrelated.progress.committed).toBe(0);
@@ -77,8 +78,29 @@ test('a visitor helps with a job of another group, and its end withdraws the off
   await page.click('Help this project');
   await page.click('Start helping');
   await page.shows('You computed');
+  await page.stopsShowing('Another group of machines');
   await net.settle(job.cancel());
   await page.shows('This job has ended. Your tab still donates');
   await page.click('Stop donating');
   await page.stopsShowing(/Stop donating|Help this project/);
+});
+
+test('a helper learns why a small job of another group gives them no work', async () => {
+  const { net } = await openProject('small and far', 2);
+  await net.join('at home', true);
+  const visitor = await net.join('visitor', true);
+  const job = await net.map(1);
+  const page = openPage(net, visitor, `/jobs/${job.id}`);
+  await page.shows(/Thank you for helping.*Another group of machines has this job/);
+});
+
+test('a checked job does not pass off a helper’s credit as all that they computed', async () => {
+  const { net } = await openProject('checked');
+  const visitor = await net.join('visitor', true);
+  await net.join('second', true);
+  const job = await net.map(20, { redundancy: 2 });
+  await net.settle(job.done);
+  const helpers = openPage(net, visitor, `/jobs/${job.id}`).part('region', 'Who has helped');
+  await helpers.shows(/You are credited with \d+ item.*each item counts for only one of them/);
+  expect(helpers.text).not.toContain('quotation marks');
 });
