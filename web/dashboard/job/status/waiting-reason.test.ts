@@ -85,6 +85,13 @@ describe('the waiting reason', () => {
     });
   });
 
+  it('gives a visitor no advice that only the submitter can follow', () => {
+    const job = jobWith({ kind: 'waiting', cause: 'too-few-donors', quorum: 2, largestGroup: 1 });
+    expect(of({ job, resources: off, mine: false })?.message).toMatch(
+      /2 in one group.*a friend\.$/,
+    );
+  });
+
   it('passes on the reason of the job in a group without donors', () => {
     const job = jobWith({
       kind: 'waiting',

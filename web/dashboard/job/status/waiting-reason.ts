@@ -86,8 +86,14 @@ export function waitingReasonOf({
       message: 'Before you get the results, this machine has to recompute a random sample of them.',
       remedy,
     };
-  if (lacksVoter) return { message, remedy };
   const { activity } = job;
+  // A visitor cannot change the checks, but can bring another donor.
+  if (lacksVoter && !mine && 'quorum' in activity)
+    return {
+      message: `Waiting for more donors: ${activity.quorum} in one group must agree on each result. You can send this job’s link to a friend.`,
+      remedy,
+    };
+  if (lacksVoter) return { message, remedy };
   const lacksDonor = isWaitingFor(job, 'no-idle-donor', 'no-server', 'unclaimed');
   // The page knows more about its own group than the job's reason does, but less about other
   // groups.
