@@ -36,6 +36,12 @@ describe('charts of a reduced value', () => {
     expect(many?.charts[0]?.bars).toHaveLength(20);
   });
 
+  it('shows a record of a few numbers as figures, in its order', () => {
+    const best = { steps: 685, n: 8_400_511 };
+    expect(reducedSummaryOf(best)).toMatchObject({ charts: [], figures: Object.entries(best) });
+    expect(reducedSummaryOf(new Map(Object.entries(best)))?.charts).toHaveLength(1);
+  });
+
   it('finds charts inside an object, and its numbers beside them', () => {
     expect(
       reducedSummaryOf({ lines: 3, totalWords: 9, words: [['and', 2]], note: 'x' }),

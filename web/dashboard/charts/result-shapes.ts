@@ -74,6 +74,8 @@ export interface TileShape {
 }
 
 const barsMax = 20;
+/** An object of so few numbers is usually a record such as `{ n, steps }`, with no common scale. */
+const recordFieldsMax = 4;
 /** Browsers refuse larger canvases, or run out of memory. */
 const pictureSideMax = 16_384;
 
@@ -121,6 +123,9 @@ export function reducedSummaryOf(reduced: unknown): ReducedSummary | null {
     figures: [],
     others: [],
   };
+  const numbers = pairsOf(reduced instanceof Map ? null : fieldsOf(reduced));
+  if (numbers !== null && numbers.length <= recordFieldsMax)
+    return { ...summary, figures: numbers };
   if (draw(summary, '', reduced)) return summary;
   let drawn = 0;
   for (const [key, value] of Object.entries(fieldsOf(reduced) ?? {})) {
