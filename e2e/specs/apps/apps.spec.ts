@@ -173,7 +173,7 @@ test('a 64 MiB program moves under load, and leaves a donor whose user returns',
 
 test(
   'the SQLite shell loses no write of three users when its primary is killed repeatedly',
-  { tag: '@soak' },
+  { tag: '@soak-only' },
   async ({ cluster }) => {
     test.setTimeout(20 * 60_000);
     await writeWhileKilling(cluster, {

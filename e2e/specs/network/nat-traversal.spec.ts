@@ -89,17 +89,19 @@ test('tabs and the command line behind symmetric NATs connect only through TURN,
   await computesForCommandLine(shell, withoutBrowser);
 });
 
-test('with UDP blocked, tabs and the command line connect through TURN over TCP', async ({
-  shell,
-}) => {
-  setRouters('no-udp');
-  await homes.serve('turn');
-  await computesFor(...(await tabs()), 'through a TURN server');
-  // Only TURN over TCP needs a browser.
-  const browser = `#!/bin/sh\nexec '${ensureBrowser()}' ${homes.chromiumArgs.join(' ')} "$@"\n`;
-  await writeFile(`${shell.folder}/browser`, browser, { mode: 0o700 });
-  await computesForCommandLine(shell, { CHROMIUM: `${shell.folder}/browser` });
-});
+test(
+  'with UDP blocked, tabs and the command line connect through TURN over TCP',
+  { tag: '@soak-only' },
+  async ({ shell }) => {
+    setRouters('no-udp');
+    await homes.serve('turn');
+    await computesFor(...(await tabs()), 'through a TURN server');
+    // Only TURN over TCP needs a browser.
+    const browser = `#!/bin/sh\nexec '${ensureBrowser()}' ${homes.chromiumArgs.join(' ')} "$@"\n`;
+    await writeFile(`${shell.folder}/browser`, browser, { mode: 0o700 });
+    await computesForCommandLine(shell, { CHROMIUM: `${shell.folder}/browser` });
+  },
+);
 
 const kinds = ['no-udp', 'strict', 'open'] as const;
 for (const [index, a] of kinds.entries())
