@@ -1,6 +1,5 @@
 // The files that are generated from definitions. Their test compares and writes them.
 import { settingHelp } from '../../signaling/setting-names.ts';
-import { flagSections } from './flags-page.ts';
 import { routes } from './gateway/routes.ts';
 import { entry } from './markdown.ts';
 import { pythonTables, pythonVersion } from './python-tables.ts';
@@ -11,13 +10,6 @@ const page = (title: string, source: string, ...blocks: string[]) =>
 export const generatedPages: Readonly<Record<string, () => string>> = {
   'web/python/lull/_options/generated.py': pythonTables,
   'web/python/lull/_base/version.py': pythonVersion,
-  'docs/reference/flags.md': () =>
-    page(
-      'Commands and flags',
-      'web/terminal/commands',
-      '`lull <command> --help` has the same information. [Command line](cli.md) explains input, output, resuming and exit codes.',
-      ...flagSections(),
-    ),
   'docs/reference/routes.md': () =>
     page(
       'HTTP routes',

@@ -43,7 +43,7 @@ const sections = {
     checkPackages,
   ],
 };
-export const definitions = Object.values(sections).flat();
+const definitions = Object.values(sections).flat();
 
 /** Help or the version, for standard output. */
 interface PrintCommand {

@@ -60,7 +60,7 @@ export const programFlag = {
     'Path of a compiled program. Default: <name>.wasm in the working folder or on the PATH. Repeatable.',
 };
 
-export const jobFlags = {
+const jobFlags = {
   '--resume':
     'Continue the job of an identical earlier command with --resume, and print all its results.',
   ...sharedFlag,
