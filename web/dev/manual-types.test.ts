@@ -16,9 +16,7 @@ const pages = readdirSync(path.join(root, 'docs'), { recursive: true, encoding: 
 /** What the fragments for a browser's console take for granted. */
 const context = `
 declare const lull: import('./site/sdk.js').Lull;
-declare const job: import('./site/sdk.js').Job;
-declare const inputs: File[];
-declare const tool: Blob, sqlite3: Blob;
+declare const sqlite3: Blob;
 declare module '@huggingface/transformers';
 `;
 
