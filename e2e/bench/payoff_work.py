@@ -120,6 +120,15 @@ def trivial(method: str, repeats: int) -> str:
     return describe(ours.seconds / native.seconds, native, ours)
 
 
+def after_a_draw(function: Callable[[int], object]) -> str:
+    """Times quick calls that each get random streams, against the same calls without streams."""
+    numpy.random.random()
+    pools = [functools.partial(POOLS[1], streams=False), POOLS[1]]
+    turns = [[run_pools(one, "map", function, [range(100_000)]) for one in pools] for _ in range(3)]
+    plain, ours = (min(runs, key=lambda run: run.seconds) for runs in zip(*turns))
+    return describe(ours.seconds / plain.seconds, plain, ours)
+
+
 def worker_memory() -> str:
     script = pathlib.Path(__file__).with_name("payoff_memory.py")
     native, ours = (
@@ -137,6 +146,8 @@ ROWS: dict[str, Callable[[], str]] = {
     "the same in twenty pools": lambda: computing(walk, 60, pools=20),
     "100 000 trivial items by map": lambda: trivial("map", repeats=5),
     "100 000 trivial items by imap": lambda: trivial("imap", repeats=2),
+    "abs after a draw, against streams=False": lambda: after_a_draw(abs),
+    "numpy.abs after a draw, likewise": lambda: after_a_draw(numpy.abs),
     "a spawned worker's memory": worker_memory,
 }
 

@@ -18,6 +18,7 @@ from lull._options.front_ends import POOL
 from lull._options.options import Options
 from lull._protocol.default_states import pack_default_state
 from lull._protocol.effects import WITH_EFFECTS, split_effects
+from lull._random.arithmetic import is_arithmetic
 from lull._receiving.receiver import Receiver
 from lull._shipping.call_bundle import CallBundle
 
@@ -37,6 +38,51 @@ def run(tmp_path):
         return done
 
     return run
+
+
+@pytest.mark.parametrize(
+    ("source", "item", "is_skipped"),
+    [
+        ("f = abs", 1, True),
+        (
+            "N = 3\ndef g(x): return math.sin(x) * N\nf = lambda x: sum(g(n) for n in range(x))",
+            1,
+            True,
+        ),
+        ("def f(x, y=2): return x and f(x - 1) + y", 1, True),
+        ("f = abs", random, False),
+        ("f = lambda x: random.random()", 1, False),
+        ("f = lambda x: [draw() for _ in range(x)]", 1, False),
+        ("f = lambda x, g=draw: g()", 1, False),
+        ("f = functools.partial(lambda g, x: g(), draw)", 1, False),
+        ("f = (lambda g: lambda x: g())(draw)", 1, False),
+        ("def f(x): from math import pi", 1, False),
+        ("f = lambda x: eval('draw()')", 1, False),
+        ("f = lambda x: f.__globals__['draw']()", 1, False),
+        ("abs = draw\nf = lambda x: abs()", 1, False),
+        ("f = lambda x: set_by_an_earlier_call()", 1, False),
+    ],
+)
+def test_only_calls_that_cannot_draw_go_without_seeds(source, item, is_skipped):
+    names = {"math": math, "random": random, "functools": functools, "draw": random.random}
+    exec(source, names)
+    assert is_arithmetic(names["f"], [(0,), (item,)]) == is_skipped
+
+
+def test_calls_without_seeds_leave_the_numbers_of_later_ones_as_they_are(run):
+    done = run("""
+        import random, lull
+        from lull._local import request
+        proof, proven = request.is_arithmetic, []
+        for is_on in (True, False):
+            request.is_arithmetic = lambda *call: is_on and proof(*call) and not proven.append(1)
+            random.seed(1)
+            with lull.Pool(1, local=True) as pool:
+                pool.map(lambda n: n + 1, range(3), 3)
+                print(pool.map(lambda n: random.random(), range(4)), len(proven))
+    """)
+    skipping, seeding = done.stdout.splitlines()
+    assert skipping == seeding and skipping.endswith("] 1")
 
 
 def test_local_streams_have_the_numbers_of_0_5_0(run):

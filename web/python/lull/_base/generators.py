@@ -76,7 +76,7 @@ def seed_generator(generator: Any, seed: int) -> None:
     elif hasattr(generator, "bit_generator"):
         # Unlike setting the state, this also replaces the sequence that `spawn` derives from.
         generator.bit_generator.__init__(seed)
-    elif (name := generator_state(generator)["bit_generator"]) == "MT19937":
+    elif (name := type(generator._bit_generator).__name__) == "MT19937":
         generator.seed([seed >> shift & 0xFFFFFFFF for shift in range(0, 192, 32)])
     else:
         generator.set_state(getattr(sys.modules["numpy.random"], name)(seed).state)

@@ -211,10 +211,12 @@ def _stream_keys(
 ) -> dict[str, bytes]:
     if not seeds:
         return {}
+    labels = list(call_labels(call, position))
+    return {source: seed.keys_for(labels, undo) for source, seed in seeds.items()}
+
+
+def call_labels(call: Invocation, position: int) -> Iterator[bytes]:
+    """Returns a lazy digest of the function and arguments of each call in a chunk."""
     common = ascii([plain_outline(call.function), plain_outline(call.kwargs or {}), position])
     rows = call.args if call.kwargs is None else [call.args]
-    labels = [hashlib.sha256(f"{common}{plain_outline(row)!a}".encode()).digest() for row in rows]
-    return {
-        source: b"".join([seed.key_for(label, undo) for label in labels])
-        for source, seed in seeds.items()
-    }
+    return (hashlib.sha256(f"{common}{plain_outline(row)!a}".encode()).digest() for row in rows)

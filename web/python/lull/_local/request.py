@@ -15,7 +15,7 @@ from typing import Callable, NamedTuple
 from lull._base.errors import LullError, cancellation, held_warnings
 from lull._base.generators import default_generators, generator_digest
 from lull._jobs.call_encoder import CallEncoder
-from lull._jobs.request import Prepared, Request, StreamKeys
+from lull._jobs.request import Prepared, Request, StreamKeys, call_labels
 from lull._local.calls import MAP_CHUNK, ONE_ITEM, Calls
 from lull._local.messages import Packed, Scope
 from lull._local.pickles import CallPickler, numbered_roots
@@ -25,6 +25,7 @@ from lull._local.spool import Spool, SpooledPickle
 from lull._local.task import Task
 from lull._local.worker_streams import StreamScope
 from lull._protocol.call_context import CAPTURED, ENTROPY, has_item_task, lacks_task
+from lull._random.arithmetic import is_arithmetic
 from lull._random.discovery import find_generators
 from lull._receiving.receiver import Expected
 from lull._receiving.saved_call import SavedCall
@@ -102,7 +103,16 @@ class LocalRequest(Request):
         # Without keys for each row, nothing needs the rows as tuples.
         has_keys = routing.seeds or routing.prepared or self._encoder.initializer
         call = (calls if has_keys else calls.part(0, 1)).invocation()
-        streams = self._streams(call, position, routing.seeds, routing.prepared)
+        seeds = routing.seeds
+        # An initializer may give the function's globals other values in the workers.
+        may_skip = (
+            seeds and calls.is_chunk and not (self._encoder.initializer or self._receiver.saved)
+        )
+        if may_skip and is_arithmetic(call.function, call.args):
+            for seed in seeds.values():
+                seed.skip(call_labels(call, position), len(call.args))
+            seeds = {}
+        streams = self._streams(call, position, seeds, routing.prepared)
         keys = streams.for_context if self._options.has_streams else None
         arrays = copier.large_arrays or []
         task.body = (

@@ -15,7 +15,7 @@ import os
 import pathlib
 import pickle
 import random
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
 from typing import Any
 
 from lull._base.digests import digest_of
@@ -36,6 +36,8 @@ from lull._values.instances import attributes_of
 
 # This limit bounds the memory of an endless `imap`.
 CALLS_COUNTED_MAX = 2**20
+# A skipped chunk takes about as much memory as this many of its calls.
+_SKIPPED_CHUNK_COST = 8
 _LABELLED_ELEMENTS_MAX = 32
 
 
@@ -49,6 +51,8 @@ class Seed:
     def __init__(self, state: str, *_origin: object) -> None:
         self._salt, self._calls = state, Occurrences()
         self._owners: dict[str, bytes] = {}
+        self._skipped: list[Iterator[bytes]] = []
+        self._skipped_count = 0
 
     def note_draws(self, key: bytes, drawn: Sequence[str]) -> None:
         """Raises if two calls drew the same numbers from a random generator in a list or dict.
@@ -67,7 +71,20 @@ class Seed:
         """
         return self._calls.take(label, undo)
 
-    def key_for(self, label: bytes, undo: Undo | None) -> bytes:
+    def skip(self, labels: Iterator[bytes], count: int) -> None:
+        """Notes `count` calls that need no keys, and counts them only once a later call does."""
+        self._skipped.append(labels)
+        self._skipped_count += count + _SKIPPED_CHUNK_COST
+        if self._skipped_count > CALLS_COUNTED_MAX:
+            self.keys_for([], None)
+
+    def keys_for(self, labels: list[bytes], undo: Undo | None) -> bytes:
+        skipped, self._skipped, self._skipped_count = self._skipped, [], 0
+        for label in itertools.chain.from_iterable(skipped):
+            self._key_for(label, None)
+        return b"".join([self._key_for(label, undo) for label in labels])
+
+    def _key_for(self, label: bytes, undo: Undo | None) -> bytes:
         if len(self._calls.counts) >= CALLS_COUNTED_MAX:
             self._salt, self._calls = digest_of(self._salt), Occurrences()
         text = f"{self._salt} {label.hex()} {self._calls.take(label, undo)}"

@@ -70,7 +70,7 @@ class MapSeeds:
         """
         label = ascii(plain_outline(function)).encode()
         others = {
-            module: int.from_bytes(seed.key_for(label, self.undo), "little")
+            module: int.from_bytes(seed.keys_for([label], self.undo), "little")
             for module, seed in script_seeds().items()
             if module not in self.drawn
         }
