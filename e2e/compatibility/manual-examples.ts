@@ -8,7 +8,7 @@ import { delimiter, join } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import { promisify } from 'node:util';
 import type { Page } from '@playwright/test';
-import { startCrossOriginServer } from '../../web/client/node/chromium/cross-origin-server.ts';
+import { startCrossOriginServer } from '../harness/cross-origin-server.ts';
 import { openCluster, type Cluster } from '../harness/cluster.ts';
 import {
   documentedOutputOf,

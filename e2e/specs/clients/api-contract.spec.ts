@@ -1,9 +1,8 @@
 // The cases of the API's contract that depend on a real sandbox, frame or thread: in the site's
-// page, through the frame, in Node, and in Node's browser fallback. api-contract.test.ts has all
-// others.
+// page, through the frame, and in Node. api-contract.test.ts has all others.
 import { randomBytes } from 'node:crypto';
 import { expect, test } from '@playwright/test';
-import { startCrossOriginServer } from '../../../web/client/node/chromium/cross-origin-server.ts';
+import { startCrossOriginServer } from '../../harness/cross-origin-server.ts';
 import type * as NodeSdk from '../../../web/client/node/index.ts';
 import type { Net } from '../../../web/client/api/connection-types.ts';
 import type { Lull } from '../../../web/client/api/types.ts';
@@ -28,14 +27,11 @@ test.beforeAll(async () => {
 });
 test.afterAll(() => closeCluster());
 
-async function inNode(peer: string): Promise<Client> {
+async function inNode(): Promise<Client> {
   const built = new URL('../../../dist/terminal/index.js', import.meta.url).href;
   const { connect } = (await import(built)) as typeof NodeSdk;
-  process.env['LULL_PEER'] = peer;
   const net = await connect(cluster.server.url, {
     identity: randomBytes(32).toString('hex'),
-  }).finally(() => {
-    delete process.env['LULL_PEER'];
   });
   return { run: (body) => body(net), close: () => net.close() };
 }
@@ -61,8 +57,7 @@ const clients = {
       close: () => profile.close().then(() => site.close()),
     };
   },
-  'in Node': () => inNode(''),
-  'in the browser fallback': () => inNode('browser'),
+  'in Node': inNode,
 } satisfies Record<string, () => Promise<Client>>;
 
 const { outerVariable, files, reduce } = apiContractCases(expect);
@@ -71,7 +66,6 @@ const casesByClient: readonly [keyof typeof clients, readonly ApiContractCase[]]
   ['in a page', [outerVariable, reduce]],
   ['through the frame', [outerVariable, files, reduce]],
   ['in Node', [reduce]],
-  ['in the browser fallback', [files, reduce]],
 ];
 
 for (const [where, cases] of casesByClient)

@@ -15,7 +15,7 @@ import { followInvite } from '../../../web/client/node/chromium/follow-invite.ts
 import {
   startCrossOriginServer,
   type CrossOriginServer,
-} from '../../../web/client/node/chromium/cross-origin-server.ts';
+} from '../../harness/cross-origin-server.ts';
 import {
   donate,
   waitForMembers,

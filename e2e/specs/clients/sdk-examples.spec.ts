@@ -15,7 +15,7 @@ import { installOnDebian } from '../../../web/client/node/chromium/browser.mjs';
 import {
   startCrossOriginServer,
   type CrossOriginServer,
-} from '../../../web/client/node/chromium/cross-origin-server.ts';
+} from '../../harness/cross-origin-server.ts';
 import { waitForMembers, embeddedStorageArgs, type Profile } from '../../harness/profile.ts';
 
 /** Shell commands, and the files that they use. */

@@ -1,6 +1,6 @@
 import type { Port } from '../sdk/remote/port-calls.ts';
 
-/** A port to a kernel that serves the API (web/client/embed/host.ts), in this process or in a browser. */
+/** A port to a kernel that serves the API (web/client/embed/host.ts). */
 export interface Channel {
   readonly port: Port;
   /** Stops the kernel. */

@@ -145,7 +145,7 @@ async function open(
   const statements = embedded
     ? undefined
     : await findNetworkFolder(statementsFolder(env), opened.address, undefined);
-  const channel = await openChannel(opened, identity, env, statements);
+  const channel = await openChannel(opened, identity, statements);
   cleanups.push(() => channel.close());
 
   let ensureDonors: (spec: Pick<JobSpec, 'redundancy'>) => Promise<void> = () => Promise.resolve();

@@ -1,5 +1,5 @@
-// Replaces structured clone where it is unavailable (a WebSocket) or loses file names (Node's
-// threads). A message is a text frame, preceded by the bytes of its files.
+// Replaces structured clone between Node's threads, where it loses file names. A message is a text
+// frame, preceded by the bytes of its files.
 import { parse, stringify } from 'devalue';
 import { isFile, isPicture } from '../../kernel/lib/encoding/file-values.ts';
 import { inspectValue } from '../../kernel/lib/encoding/inspect-value.ts';
@@ -29,7 +29,7 @@ const isInstance = (value: unknown): value is object =>
   ![null, Object.prototype].includes(Object.getPrototypeOf(value) as object);
 
 /**
- * `write` resolves when the socket can take more. The returned function throws synchronously if a
+ * `write` resolves when the receiver can take more. The returned function throws synchronously if a
  * message cannot be serialised.
  */
 export function messageWriter(

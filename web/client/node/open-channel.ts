@@ -1,49 +1,34 @@
-// Starts a kernel for a site: in this process if possible, otherwise the site's own in a headless
-// browser.
-//
-// Both serve the messages of the /embed frame, so one client works with either.
-import { LullError, messageOf } from '../sdk/errors.ts';
+// Starts a kernel for a site in this process. It serves the messages of the /embed frame, so Node
+// and embedding pages have one client.
+import { LullError } from '../sdk/errors.ts';
 import type { Channel } from './channel.ts';
-import type { Environment } from './folders.ts';
 import { iceUrlsOf, type OpenedSite } from './open-site.ts';
-import { isReachableOverUdp } from './udp-probe.ts';
+import { respondingOverUdp } from './udp-probe.ts';
 import { checkSiteVersion } from './version.ts';
 
 /** @throws LullError 'unreachable'; 'refused' if the site has another protocol */
 export async function openChannel(
   opened: OpenedSite,
   identity: string,
-  env: Environment,
   statementsFolder?: string,
 ): Promise<Channel> {
   checkSiteVersion(opened);
-  const fallbackReason = await browserFallbackReason(opened, env);
-  if (fallbackReason === undefined) {
-    const { startPeer } = await import('./peer/peer.ts');
-    const { openPeerChannel } = await import('./peer/peer-channel.ts');
-    return openPeerChannel(await startPeer({ ...opened, identity, statementsFolder }), identity);
-  }
-  if (env['LULL_DEBUG'])
-    console.error(`lull: ${fallbackReason}, so Lull is falling back to a browser.`);
-  const { openBrowserChannel } = await import('./chromium/browser-channel.ts').catch(
-    (error: unknown) => {
-      const advice = `"lull doctor ${opened.address.origin}" names the remedy`;
-      throw new LullError('unreachable', `${fallbackReason}: ${advice}. ${messageOf(error)}`);
-    },
-  );
-  return openBrowserChannel(opened.address, identity, fallbackReason);
+  const obstacle = opened.site.relay ? undefined : await obstacleToWebRtc(opened);
+  if (obstacle !== undefined)
+    throw new LullError(
+      'unreachable',
+      `${obstacle}, so this machine needs the site's relay, which is off. Ask its operator to set RELAY_GIB_PER_DAY above 0, or run "lull doctor ${opened.address.origin}".`,
+    );
+  const { startPeer } = await import('./peer/peer.ts');
+  const { openPeerChannel } = await import('./peer/peer-channel.ts');
+  return openPeerChannel(await startPeer({ ...opened, identity, statementsFolder }), identity);
 }
 
-async function browserFallbackReason(
-  opened: OpenedSite,
-  env: Environment,
-): Promise<string | undefined> {
-  if (env['LULL_PEER'] === 'browser') return 'LULL_PEER is set';
-  // All that a browser adds is WebRTC, with TURN over TCP, which the server's own relay replaces.
-  if (opened.site.relay) return undefined;
+async function obstacleToWebRtc(opened: OpenedSite): Promise<string | undefined> {
   if ((await import('./shims/native-webrtc.ts')).nativeWebRtc === undefined)
-    return 'node-datachannel does not load on this machine';
-  if (opened.site.hasTurn && !(await isReachableOverUdp(await iceUrlsOf(opened))))
-    return 'UDP is blocked';
+    return 'The WebRTC module node-datachannel does not load';
+  // Unlike a browser, that module cannot reach a TURN server over TCP.
+  if (opened.site.hasTurn && (await respondingOverUdp(await iceUrlsOf(opened))).length === 0)
+    return "None of the site's STUN and TURN servers responds over UDP";
   return undefined;
 }

@@ -1,7 +1,7 @@
 import { createSocket } from 'node:dgram';
 import { once } from 'node:events';
 import { expect, onTestFinished, test } from 'vitest';
-import { isReachableOverUdp, probeOverUdp } from './udp-probe.ts';
+import { probeOverUdp, respondingOverUdp } from './udp-probe.ts';
 
 async function server(
   answer: (request: Buffer, count: number) => Buffer | undefined,
@@ -19,17 +19,17 @@ async function server(
 
 test('a lost request is sent again', async () => {
   const address = await server((request, count) => (count > 1 ? request : undefined));
-  expect(await isReachableOverUdp([`turn:${address}?transport=udp`])).toBe(true);
+  expect(await respondingOverUdp([`turn:${address}?transport=udp`])).toHaveLength(1);
 });
 
 test('ignores a response to another transaction', async () => {
-  expect(await isReachableOverUdp([`stun:${await server(() => Buffer.alloc(20))}`])).toBe(false);
+  expect(await respondingOverUdp([`stun:${await server(() => Buffer.alloc(20))}`])).toEqual([]);
 });
 
 test('servers for TCP and TLS are not probed', async () => {
   const address = await server((request) => request);
-  expect(await isReachableOverUdp([`turn:${address}?transport=tcp`, `turns:${address}`])).toBe(
-    false,
+  expect(await respondingOverUdp([`turn:${address}?transport=tcp`, `turns:${address}`])).toEqual(
+    [],
   );
 });
 

@@ -17,11 +17,7 @@ export interface UdpProbe {
   readonly mappedAddress?: string | undefined;
 }
 
-/** False if none of `urls` responds, or none uses UDP. */
-export const isReachableOverUdp = async (urls: readonly string[]): Promise<boolean> =>
-  (await respondingOverUdp(urls)).length > 0;
-
-/** Those of `urls` that respond. Never rejects. */
+/** Returns the `urls` that respond. Never rejects. */
 export const respondingOverUdp = async (urls: readonly string[]): Promise<string[]> =>
   (await probeOverUdp(urls)).filter(({ responds }) => responds).map(({ url }) => url);
 

@@ -23,7 +23,6 @@ const npmFeatures = featuresAt({
     '"lull share" is not running and LULL_URL names no site. Computing without one',
   'client/node/embedded-store.ts': 'A store node',
   'client/node/local-donors.ts': 'Running a donor or an auditor on this machine',
-  'client/node/chromium/browser-channel.ts': 'Connecting through a browser',
 });
 
 /**

@@ -5,20 +5,9 @@ import { recordPackages } from './bundled-packages.ts';
 import { nodeTypes } from './bundle-declarations.ts';
 import { thirdPartyNotices } from './third-party-notices.ts';
 import { pythonTerminal } from './python-client-plugin.ts';
-import { bundledModule } from './bundled-module.ts';
 
 const inNode = (path: string) =>
   fileURLToPath(new URL(`../../client/node/${path}`, import.meta.url));
-
-/** The script of the browser fallback's hidden page, as a string for Node to serve. */
-const bridgeScript = (): Plugin => ({
-  name: 'lull:bridge-script',
-  resolveId: (id) => (id === 'virtual:bridge-script' ? `\0${id}` : undefined),
-  async load(id) {
-    if (id !== '\0virtual:bridge-script') return undefined;
-    return `export const bridgeScript = ${JSON.stringify(await bundledModule(new URL('../../client/node/chromium/bridge-page.ts', import.meta.url)))};`;
-  },
-});
 
 const entryTypes = (): Plugin => ({
   name: 'lull:entry-types',
@@ -37,7 +26,7 @@ const external = Object.keys({ ...manifest.dependencies, ...manifest.optionalDep
 export default defineConfig({
   root: fileURLToPath(new URL('../../..', import.meta.url)),
   publicDir: false,
-  plugins: [bridgeScript(), pythonTerminal(), entryTypes(), recordPackages(), thirdPartyNotices()],
+  plugins: [pythonTerminal(), entryTypes(), recordPackages(), thirdPartyNotices()],
   ssr: { noExternal: true, external },
   build: {
     ssr: true,

@@ -116,10 +116,7 @@ async function handOver(net: NodeNet, signal: AbortSignal): Promise<number> {
   return jobs.length + files.length === 0 ? exitCodes.success : exitCodes.failed;
 }
 
-/**
- * Reconnects on the next request after the connection has ended, for example when the fallback's
- * browser dies.
- */
+/** Reconnects on the next request after the connection has ended. */
 function reconnecting(first: NodeNet, open: () => Promise<NodeNet>) {
   let opening: Promise<NodeNet> | undefined;
   const reset = () => (opening = undefined);
