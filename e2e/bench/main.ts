@@ -344,7 +344,7 @@ async function returning(): Promise<void> {
     tookMs.push(
       await donor.page.evaluate(async () => {
         await globalThis.lull.ready;
-        while (globalThis.lull.metrics().given.parts === 0)
+        while (globalThis.lull.metrics().contributed.parts === 0)
           await new Promise((resolve) => setTimeout(resolve, 5));
         return performance.now();
       }),
@@ -376,9 +376,13 @@ async function killed(): Promise<void> {
       return (await globalThis.lull.submit({ name: 'long', code, inputs: { range: [0, 100_000] } }))
         .id;
     });
-    await victim.page.waitForFunction(() => globalThis.lull.metrics().given.parts > 2, undefined, {
-      timeout: 60_000,
-    });
+    await victim.page.waitForFunction(
+      () => globalThis.lull.metrics().contributed.parts > 2,
+      undefined,
+      {
+        timeout: 60_000,
+      },
+    );
     const held = await submitter.page.evaluate(
       async ([id, by]) =>
         (await globalThis.lull.job(id)!.overview()).spans

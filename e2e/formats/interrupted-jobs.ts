@@ -1,11 +1,15 @@
 // The recorder's jobs with checkpoints, one for each runtime.
 import type { Page } from 'playwright';
-import type { JobSpec } from '../../web/client/api/types.ts';
+import type { Job, JobSpec } from '../../web/client/api/types.ts';
 import { compiled } from '../../worker/machine/testing/programs.ts';
 import { expect, waitForCommitted } from '../harness/cluster.ts';
 import { donate } from '../harness/profile.ts';
 import { waitForSandboxLog, watchSandboxes } from '../harness/sandbox-spy.ts';
 import type { Dump } from './dumps.ts';
+
+/** The recorder also runs the releases of early formats, which had other names for these. */
+const historiesOf = async (job: Job & { standing?(): Promise<{ journeys?: unknown }> }) =>
+  job.standing ? (await job.standing()).journeys : (await job.status()).histories;
 
 /**
  * Spins while its shared file is denied, then prints the nanoseconds between two clock readings:
@@ -72,9 +76,7 @@ export async function interruptJobs(
     await job.evaluate((it) => it.append([2]));
     await isUnderWay();
     // This waits for a periodic checkpoint, because a busy machine can miss the deadline of a stop.
-    await expect
-      .poll(() => job.evaluate(async (it) => (await it.standing()).journeys), { timeout: 60_000 })
-      .toHaveLength(1);
+    await expect.poll(() => job.evaluate(historiesOf), { timeout: 60_000 }).toHaveLength(1);
     await page.evaluate(() => globalThis.lull.donate(false));
     await job.evaluate((it) => it.pause());
     await donate(page);

@@ -15,8 +15,8 @@ const stateOf = (page: Page, otherJobs: readonly string[]): Promise<string> =>
     const jobs = await Promise.all(
       [...lull.jobs(), ...ids.flatMap((id) => lull.job(id) ?? [])].map(async (job) => {
         const { name, state, reason, open, progress } = job;
-        const { sentence, waiting, claimed } = await job.standing();
-        return JSON.stringify({ name, state, reason, open, progress, sentence, waiting, claimed });
+        const { message, waiting, claimed } = await job.status();
+        return JSON.stringify({ name, state, reason, open, progress, message, waiting, claimed });
       }),
     );
     return [`${lull.self.name} in ${lull.self.group} sees ${members.join(', ')}`, ...jobs].join(

@@ -22,10 +22,6 @@ export interface ConnectOptions {
 export interface Net extends Lull, AutoClosing {
   /** The site's origin. */
   readonly site: string;
-  /** @deprecated These three are always true, since a site of another version is refused. */
-  readonly encodedValues?: true;
-  readonly itemPieces?: true;
-  readonly withdrawals?: true;
   /**
    * Whether the identity, and so its jobs, outlive this visit. False if the browser gives embedded
    * pages no persistent storage, as Safari does: save `exportIdentity()` then.

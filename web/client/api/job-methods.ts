@@ -6,7 +6,7 @@ import type { TableCell } from '../../data/values/table-cell.ts';
 import type { JobTiming } from '../../data/timing/time-uses.ts';
 import type { Overview } from './overview-types.ts';
 import type { Result } from './result-types.ts';
-import type { JobStatus, Standing } from './status-types.ts';
+import type { JobStatus } from './status-types.ts';
 import type { Finding } from './usage-types.ts';
 import type { Inputs } from './data.ts';
 import type { MethodDescriptor } from './method.ts';
@@ -114,8 +114,6 @@ export interface JobMethods<Value = unknown> {
    * and takes up to two seconds if one does not respond.
    */
   status(): Promise<JobStatus>;
-  /** @deprecated Use `status`. */
-  standing(): Promise<Standing>;
   /** Where the donors' time went. For a running job, it may be five seconds old. */
   timing(): Promise<JobTiming>;
   /** Items whose time, system calls, memory or output stand out, the largest deviation first. */
@@ -221,13 +219,12 @@ export const jobMethods: Readonly<Record<JobMethod, MethodDescriptor>> = {
       returns: object,
     },
   },
-  status: { costly: true },
-  standing: {
+  status: {
     costly: true,
     http: {
       verb: 'get',
       summary: 'Who works on the job, and why others do not',
-      returns: 'Standing',
+      returns: 'JobStatus',
     },
   },
   timing: {

@@ -62,8 +62,4 @@ export interface Metrics {
   readonly constraints: readonly Constraint[];
   /** The constraints as a message; '' if there are none. */
   readonly message: string;
-  /** @deprecated Use `contributed`. */
-  readonly given: Metrics['contributed'];
-  /** @deprecated Use `message`. */
-  readonly sentence: string;
 }

@@ -37,12 +37,9 @@ export const usageRowTitles: Readonly<Record<Usage['by'], string>> = {
   submitter: 'Used by',
   team: 'Team',
   month: 'Month',
-  giver: 'Donated by',
-  taker: 'Used by',
 };
 
-export const isByIdentity = (by: Usage['by']): boolean =>
-  ['donor', 'submitter', 'giver', 'taker'].includes(by);
+export const isByIdentity = (by: Usage['by']): boolean => by === 'donor' || by === 'submitter';
 
 /**
  * The columns of the resources that were measured. The cost comes first, so that a narrow screen

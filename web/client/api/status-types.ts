@@ -96,24 +96,3 @@ export interface ItemHistory {
     readonly unsavedMsMax: number;
   };
 }
-
-/** @deprecated Use `JobStatus`. */
-export interface Standing extends Omit<
-  JobStatus,
-  'members' | 'message' | 'leasedItems' | 'histories' | 'decisions' | 'advice'
-> {
-  readonly members: readonly MemberStanding[];
-  readonly sentence: string;
-  readonly lentItems: number;
-  readonly journeys?: readonly Journey[];
-}
-
-/** @deprecated Use `MemberStatus`. */
-export interface MemberStanding extends Omit<MemberStatus, 'reason' | 'reasonCode'> {
-  readonly why: string;
-}
-
-/** @deprecated Use `ItemHistory`. */
-export interface Journey extends Omit<ItemHistory, 'runs'> {
-  readonly stretches: ItemHistory['runs'];
-}

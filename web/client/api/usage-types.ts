@@ -5,19 +5,14 @@ export interface UsageOptions {
   readonly of?: string | undefined;
   /**
    * What to group the rows by. Default: by donor with `of`, otherwise 'job', which includes apps.
-   * 'giver' and 'taker' are deprecated names of 'donor' and 'submitter'.
    */
-  readonly by?: 'job' | 'donor' | 'submitter' | 'team' | 'month' | 'giver' | 'taker' | undefined;
+  readonly by?: 'job' | 'donor' | 'submitter' | 'team' | 'month' | undefined;
   /** Only this month, in UTC: '2026-03'. */
   readonly month?: string | undefined;
   /** Only what this identity contributed. */
   readonly donor?: string | undefined;
   /** Only what this identity's jobs and calls consumed. */
   readonly submitter?: string | undefined;
-  /** @deprecated Use `donor`. */
-  readonly giver?: string | undefined;
-  /** @deprecated Use `submitter`. */
-  readonly taker?: string | undefined;
   /** For `by: 'team'`, the teams' links. A team's members can be identified only with its link. */
   readonly teams?: readonly string[] | undefined;
   /** With `of`: also list the job's files. This reads its results. */
@@ -67,7 +62,6 @@ export interface UsageRow extends Amounts {
 }
 
 export interface Usage {
-  /** The option as it was passed. The default with `of` is reported as 'giver'. */
   readonly by: NonNullable<UsageOptions['by']>;
   readonly rows: readonly UsageRow[];
   readonly total: Amounts;

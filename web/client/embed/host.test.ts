@@ -339,10 +339,9 @@ describe('an embedding page', () => {
     });
     expect(await group.summary(embedded, theirs.id as never)).toBeDefined();
     expect([net.jobs(), net.job(theirs.id)]).toEqual([[], undefined]);
-    for (const option of ['submitter', 'taker'])
-      await expect(
-        group.clock.finish(net.usage({ [option]: theirs.submitter })),
-      ).rejects.toMatchObject({ code: 'refused' });
+    await expect(
+      group.clock.finish(net.usage({ submitter: theirs.submitter })),
+    ).rejects.toMatchObject({ code: 'refused' });
   });
 
   it('is refused every operation on the job of another identity', async () => {

@@ -320,13 +320,13 @@ export class EmbedHost {
         return this.#lull.storage();
       case 'usage': {
         const { identity } = this.#lull.self;
-        const [{ taker = identity, ...options }] = argsOf(method, args);
-        if (taker !== identity || (options.submitter ?? identity) !== identity)
+        const [options] = argsOf(method, args);
+        if ((options.submitter ?? identity) !== identity)
           throw new LullError('refused', 'This client cannot read the usage of other identities.');
         // The client may be new here, while its jobs are in other groups or on dormant tabs.
         await this.#lull.findJobs();
         await wakeTabs(this.options.kernel.bus(), [statementsTrackerKey(identity)]);
-        return this.#lull.usage({ ...options, taker: identity });
+        return this.#lull.usage({ ...options, submitter: identity });
       }
       case 'exportIdentity':
         argsOf(method, args);

@@ -5,7 +5,7 @@ export const defaultEmbedLimits = {
   messages: { perSecond: 4_000, burst: 20_000 },
   /** Calls and pulls. Excess calls are delayed. */
   calls: { perSecond: 1_000, burst: 5_000 },
-  /** Calls that contact other tabs or store data: start, find, standing, put, get. */
+  /** Calls that contact other tabs or store data: start, find, status, put, get. */
   costly: { perSecond: 50, burst: 500 },
   callsAtOnceMax: 256,
   putsAtOnceMax: 8,

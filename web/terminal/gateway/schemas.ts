@@ -14,11 +14,11 @@ import { jobOptions } from '../../client/api/job-spec.ts';
 import { date, type Options } from '../../client/api/option.ts';
 import type { AppInfo } from '../../client/api/app-types.ts';
 import type {
-  MemberStanding,
+  MemberStatus,
   ObjectRef,
   Progress,
   Result,
-  Standing,
+  JobStatus,
   StorageUse,
 } from '../../client/api/types.ts';
 import { tableOptionsEntries } from '../../data/text/table/options-schema.ts';
@@ -234,7 +234,7 @@ const form: Schema = {
   required: ['code'],
 };
 
-const member: PropertiesOf<MemberStanding> = {
+const member: PropertiesOf<MemberStatus> = {
   peer: text(),
   identity: text(),
   name: text(),
@@ -243,17 +243,20 @@ const member: PropertiesOf<MemberStanding> = {
   allocated: { type: ['boolean', 'null'] },
   claimed: integer(),
   runs: list({ type: 'object' }),
-  why: text('Why the member is not working on the job.'),
+  reason: text('Why the member is not working on the job.'),
+  reasonCode: text('The same as a code, such as in-use.'),
 };
-const standing: PropertiesOf<Standing> = {
-  members: list(object(member)),
+const groupStatus: PropertiesOf<JobStatus> = {
+  members: list(object(member, allBut(member, 'reasonCode'))),
   constraints: list(object({ members: integer(), words: text() }, ['members', 'words'])),
-  sentence: text('What prevents members from working on the job.'),
+  message: text('What prevents members from working on the job.'),
   waiting: integer(),
   claimed: integer(),
-  lentItems: integer(),
+  leasedItems: integer(),
   homeGroup: text('The group that coordinates the job, if it is not this group.'),
-  journeys: list({ type: 'object' }),
+  histories: list({ type: 'object' }),
+  decisions: list({ type: 'object' }),
+  advice: text("The job's largest loss of time, and its remedy."),
 };
 
 const network: PropertiesOf<ReturnType<typeof networkInfoOf>> = {
@@ -313,7 +316,10 @@ export const schemas = {
   },
   ObjectRef: object(objectRef, ['object', 'size', 'name', 'type']),
   Storage: object(storage),
-  Standing: object(standing, allBut(standing, 'journeys', 'homeGroup')),
+  JobStatus: object(
+    groupStatus,
+    allBut(groupStatus, 'histories', 'homeGroup', 'decisions', 'advice'),
+  ),
   Network: object(network),
   Fault: object({
     code: text('A machine-readable error code.'),

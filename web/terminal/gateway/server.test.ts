@@ -76,7 +76,7 @@ const { net, calls } = fakeNet(
   {
     progress: { items: 2, committed: 2, running: 0, failed: 0, ratePerSecond: 0, etaSeconds: null },
     timing: async () => ({ ms: totalsOf([]), advice: 'Start-up took long.', complete: true }),
-    standing: async () => ({
+    status: async () => ({
       members: [
         {
           peer: 'p' as never,
@@ -87,14 +87,14 @@ const { net, calls } = fakeNet(
           allocated: null,
           claimed: 0,
           runs: [],
-          why: '',
+          reason: '',
         },
       ],
       constraints: [{ members: 1, words: 'in use by their owner' }],
-      sentence: '1 member: in use by their owner.',
+      message: '1 member: in use by their owner.',
       waiting: 1,
       claimed: 0,
-      lentItems: 0,
+      leasedItems: 0,
     }),
     source: async () => ({ runtime: 'js', code: '', reduce: null }),
     inputs: async () => [1, new Uint8Array(0)],

@@ -78,8 +78,6 @@ export class KernelMonitor {
       ...(this.#lastHandover && { handOver: this.#lastHandover }),
       constraints,
       message,
-      given: this.#contribution,
-      sentence: message,
     };
   }
 }

@@ -17,7 +17,6 @@ import { fetchObjectText } from '../storage/put-get-objects.ts';
 import { overviewOf } from '../status/overview.ts';
 import { fetchReduceStep, PackedValues, runReduceStep } from '../results/reduce-step.ts';
 import { checkItemRange } from '../argument-checks.ts';
-import { toStanding } from '../status/deprecated-standing.ts';
 import { queryJobStatus, type Renumber } from '../status/job-status.ts';
 import { TimingReader } from '../status/timing-reader.ts';
 import type {
@@ -30,7 +29,6 @@ import type {
   StreamOptions,
   JobStatus,
   JobTiming,
-  Standing,
 } from '../../api/types.ts';
 import type { Finding } from '../../api/usage-types.ts';
 import { jobFindings } from '../status/anomaly-findings.ts';
@@ -250,10 +248,6 @@ export abstract class JobView extends JobResults {
 
   async timing(): Promise<JobTiming> {
     return this.#timing.read(await this.lifecycle.loaded());
-  }
-
-  async standing(): Promise<Standing> {
-    return toStanding(await this.status());
   }
 
   async findings(): Promise<Finding[]> {

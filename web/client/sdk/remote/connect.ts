@@ -75,9 +75,6 @@ async function connectLocally(lull: Lull): Promise<Net> {
   await lull.ready;
   const more = {
     site: location.origin,
-    encodedValues: true,
-    itemPieces: true,
-    withdrawals: true,
     kept: true,
     exportIdentity: () =>
       Promise.reject(

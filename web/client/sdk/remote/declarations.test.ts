@@ -44,7 +44,7 @@ const programs = {
     const open = await net.submit({ name: 'open', code: 'export default (line) => line', inputs: { lines: ref }, open: true });
     await open.append(['c']);
     const blob: Blob = await net.get(ref);
-    console.log(all.length, sum, blob.size, net.self.name, net.peers().length, net.metrics().given.items, net.kept);
+    console.log(all.length, sum, blob.size, net.self.name, net.peers().length, net.metrics().contributed.items, net.kept);
   `,
   wrongItems: `import { connect } from './sdk.js'; (await connect()).map((n: number) => n, ['text']);`,
   wrongName: `import { connect } from './sdk.js'; (await connect()).donut(true);`,
@@ -152,9 +152,9 @@ it('exports the names that programs import, with their comments', () => {
   const names =
     `Amounts App AppCode AppCopy AppInfo AppMethod AppMethods AppSettings AppSource Apps CallTask ColumnType CommandResult
     ConnectOptions Constraint Contributor FaultCode Finding GetOptions GroupInfo HostOptions IdentityId Inputs ItemError
-    ItemFailure Job JobId JobMethod JobMethods JobSpec JobState Journey Layer Limits Lull LullError LullErrorCode Member
-    MemberStanding MemberState Metrics Net ObjectId ObjectRef OnCall Overview PeerId PeerInfo Progress PutOptions
-    ReduceOptions ResourceState Result RunOptions Running Runtime SharedData Span Standing TableCell TableOptions Task
+    ItemFailure Job JobId JobMethod JobMethods JobSpec JobState JobStatus ItemHistory Layer Limits Lull LullError LullErrorCode Member
+    MemberState MemberStatus Metrics Net ObjectId ObjectRef OnCall Overview PeerId PeerInfo Progress PutOptions
+    ReduceOptions ResourceState Result RunOptions Running Runtime SharedData Span TableCell TableOptions Task
     UpgradeOptions Upgraded Usage UsageOptions UsageRow WrapOptions Wrapped connect`.split(/\s+/);
   expect(/^export \{[^}]*/m.exec(types)?.[0].match(/\w+/g)).toEqual(expect.arrayContaining(names));
   expect(types).toContain('/** How long to wait for the site to respond.');

@@ -258,9 +258,6 @@ export function createPortConnection(port: Port, site: string, hooks: Connection
     ...apps,
     ...createServices(services.backend, () => net.self),
     site,
-    encodedValues: true,
-    itemPieces: true,
-    withdrawals: true,
     ready: up,
     get kept() {
       return persistent;

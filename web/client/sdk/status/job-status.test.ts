@@ -67,21 +67,6 @@ it('a waiting job reports how many members each constraint excludes, from any me
     message: '1 member: not donating; 1: paused by their owner.',
   });
 
-  // The deprecated names give the same.
-  expect(await group.clock.finish(job.standing())).toStrictEqual({
-    members: members.map(({ reason, reasonCode: _code, ...member }) => ({
-      ...member,
-      why: reason,
-    })),
-    constraints,
-    sentence: message,
-    waiting,
-    claimed: 0,
-    lentItems: 0,
-  });
-  const metrics = lull.metrics();
-  expect(metrics).toMatchObject({ given: metrics.contributed, sentence: metrics.message });
-
   const other = lullOf(group, paused);
   await group.clock.until(() => other.job(String(job.id)) !== undefined, 5_000, 'the job');
   expect((await group.clock.finish(other.job(String(job.id))!.status())).message).toBe(message);

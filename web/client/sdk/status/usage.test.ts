@@ -80,22 +80,15 @@ test('donors, the submitter and a newcomer read the same statement, however it i
   );
   expect((await usage(submitter, { month: '1999-01' })).rows).toEqual([]);
 
-  for (const [name, deprecated, party, other] of [
-    ['donor', 'giver', ann, submitter],
-    ['submitter', 'taker', submitter, ann],
+  for (const [name, party, other] of [
+    ['donor', ann, submitter],
+    ['submitter', submitter, ann],
   ] as const) {
     const { identity } = party.kernel.self;
     const own = await usage(ann, { by: name, [name]: identity });
     expect(own.rows).toMatchObject([{ id: identity }]);
-    expect(await usage(ann, { by: deprecated, [deprecated]: identity })).toEqual({
-      ...own,
-      by: deprecated,
-    });
     const others = { [name]: other.kernel.self.identity };
     expect((await usage(ann, others)).rows).toEqual([]);
-    await expect(usage(ann, { ...others, [deprecated]: identity })).rejects.toThrow(
-      'must not differ',
-    );
   }
   const newcomer = await group.start('newcomer');
   await group.joined([newcomer, submitter], 1);

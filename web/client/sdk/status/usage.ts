@@ -30,15 +30,13 @@ const optionsSchema = v.strictObject({
   of: v.optional(hashSchema),
   by: v.optional(
     v.picklist(
-      ['job', 'donor', 'submitter', 'team', 'month', 'giver', 'taker'],
+      ['job', 'donor', 'submitter', 'team', 'month'],
       'one of job, donor, submitter, team and month',
     ),
   ),
   month: v.optional(v.pipe(v.string(), v.regex(/^\d{4}-(0[1-9]|1[0-2])$/, 'written as 2026-03'))),
   donor: v.optional(identityIdSchema),
   submitter: v.optional(identityIdSchema),
-  giver: v.optional(identityIdSchema),
-  taker: v.optional(identityIdSchema),
   teams: v.optional(listOf(v.string(), 100), []),
   files: v.optional(v.boolean(), false),
 } satisfies Record<keyof UsageOptions, v.GenericSchema>);
@@ -53,13 +51,7 @@ export async function usageOf(
   refuseUnknown(options, Object.keys(optionsSchema.entries));
   const parsed = parse(optionsSchema, options);
   if (!parsed.success) throw badInput(`Invalid usage options: ${parsed.message}.`);
-  // The default keeps its deprecated name, because scripts read it in JSON and as a CSV header.
-  const { of, by = of === undefined ? 'job' : 'giver', month, giver, taker } = parsed.output;
-  const { donor = giver, submitter = taker } = parsed.output;
-  if ((giver ?? donor) !== donor || (taker ?? submitter) !== submitter)
-    throw badInput(
-      'Invalid usage options: giver and taker must not differ from donor and submitter.',
-    );
+  const { of, by = of === undefined ? 'job' : 'donor', month, donor, submitter } = parsed.output;
   const teams = parsed.output.teams.map(teamIn);
   const reply = await usageClient.listStatements(
     bus,
@@ -149,7 +141,7 @@ export async function settleUsage(bus: Bus, of?: string, waitMs = settleMsMax): 
 function labelOf(by: Exclude<Usage['by'], 'team'>, statement: Statement, line: UsageLine): Label {
   if (by === 'job') return jobLabelOf(statement);
   if (by === 'month') return { id: line.month, name: line.month };
-  const id = by === 'donor' || by === 'giver' ? line.giver : line.taker;
+  const id = by === 'donor' ? line.giver : line.taker;
   return { id, name: nameOf(id) };
 }
 

@@ -219,7 +219,6 @@ export const apiContractCases = (expect: Matchers) =>
           findings: await job.findings(),
           spans: (await job.overview()).spans.length,
           status: typeof (await job.status()).message,
-          standing: typeof (await job.standing()).sentence,
         };
       },
       expected: {
@@ -233,7 +232,6 @@ export const apiContractCases = (expect: Matchers) =>
         findings: [],
         spans: expect.any(Number),
         status: 'string',
-        standing: 'string',
       },
     },
     data: {
