@@ -1,7 +1,6 @@
 // Downloads Python packages on first use, verifies them against the lock file, and keeps them on
 // disk. Only files of the lock file can be requested, so visitors can neither choose an address nor
 // make the cache larger than Pyodide's distribution.
-import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { integrityFromHex } from '../../web/data/packages/integrity.ts';
 import {
@@ -9,7 +8,7 @@ import {
   type LockedPackage,
 } from '../../web/data/values/python/pyodide-lock-file.ts';
 import type { ServerLimits } from '../limits.ts';
-import { DownloadError, Upstream, type ProxyFor } from './upstream.ts';
+import { Upstream, type ProxyFor } from './upstream.ts';
 import { hasIntegrity, saveFile, verified } from './verified-file.ts';
 
 export interface MirrorOptions {
@@ -53,16 +52,6 @@ export class PackageCache {
       path.catch(() => this.evict(requested));
     }
     return path;
-  }
-
-  /** Whether the mirror has this file, or had it if it cannot be reached now. Downloads nothing. */
-  async has(wanted: Package, signal: AbortSignal): Promise<boolean> {
-    try {
-      (await this.#upstream.open(this.#urlOf(wanted), { signal, headers: {} })).destroy();
-      return true;
-    } catch (error) {
-      return !(error instanceof DownloadError) && existsSync(this.#cachedPath(wanted));
-    }
   }
 
   /** For a file that was deleted while the server ran. */

@@ -50,15 +50,10 @@ async function mirrorThat(
   };
 }
 
-async function siteWith(
-  env: Readonly<Record<string, string>>,
-  limits: Partial<ServerLimits> = {},
-  former = {},
-) {
+async function siteWith(env: Readonly<Record<string, string>>, limits: Partial<ServerLimits> = {}) {
   const site = await makeSite({
     'index.html': '',
     'engines/packages/pyodide-lock.json': JSON.stringify(lock),
-    'engines/packages/former-lock.json': JSON.stringify(former),
   });
   onTestFinished(() => site.remove());
   const { packagesDirectory = null, packagesMirror = null } = optionsFromEnvironment({
@@ -260,23 +255,4 @@ test('a folder that is missing, or is for another Pyodide, aborts startup with a
   await expect(siteWith({ PYTHON_PACKAGES })).rejects.toThrow(
     'for another Pyodide (2024_0); this site needs 2026_0.',
   );
-});
-
-test('a folder or a mirror that was filled for the former release keeps its versions', async () => {
-  const numpy = { ...lock.packages.six, file_name: 'numpy-2.4.6-py3-none-any.whl' };
-  const former = { ...lock, packages: { numpy } };
-  const served = async (env: Readonly<Record<string, string>>) => {
-    const site = await siteWith(env, {}, former);
-    const response = await site.get(`/engines/packages/${numpy.file_name}`);
-    return [await (await site.get('/engines/packages/pyodide-lock.json')).json(), response.ok];
-  };
-  const PYTHON_PACKAGES = await folder();
-  await writeFile(join(PYTHON_PACKAGES, numpy.file_name), content);
-  expect(await served({ PYTHON_PACKAGES })).toEqual([former, true]);
-  const mirror = await mirrorThat();
-  expect(await served(mirror.env)).toEqual([former, true]);
-  mirror.stop();
-  expect(await served(mirror.env)).toEqual([former, true]);
-  const current = await mirrorThat((response) => response.writeHead(404).end());
-  expect(await served(current.env)).toEqual([lock, false]);
 });

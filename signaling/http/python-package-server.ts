@@ -5,11 +5,8 @@ import { readdir, readFile } from 'node:fs/promises';
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { join } from 'node:path';
 import {
-  formerLockFileName,
-  formerPackagesUrl,
   lockFileName,
   metadataSuffix,
-  officialPackagesUrl,
   packagesPath,
   type LockedPackage,
   type LockFile,
@@ -31,7 +28,6 @@ export interface PackageSources {
   readonly report: (message: string) => void;
 }
 
-const mirrorProbeMs = 5_000;
 const packageFileName = /^[\w.+-]+\.(?:whl|zip)$/;
 
 export class PythonPackageServer {
@@ -41,8 +37,6 @@ export class PythonPackageServer {
     private readonly locked: ReadonlyMap<string, LockedPackage>,
     private readonly cache: PackageCache | undefined,
     private readonly waitMs: number,
-    /** Replaces the site's lock file. */
-    private readonly formerLock: Partial<LockFile> | undefined,
   ) {}
 
   /**
@@ -57,20 +51,10 @@ export class PythonPackageServer {
     const provided = packagesDirectory
       ? await packagesIn(packagesDirectory)
       : new Map<string, string>();
-    const [ours, former] = [lockFileName, formerLockFileName].map((name) =>
-      parseLockFile(site.files.get(packagesPath + name)?.bytes.toString() ?? ''),
-    );
-    const cacheOf = (mirror: MirrorOptions) => new PackageCache(mirror, limits, report);
-    const ownMirror =
-      packagesMirror && packagesMirror.url !== officialPackagesUrl
-        ? cacheOf(packagesMirror)
-        : undefined;
+    const ours = parseLockFile(site.files.get(packagesPath + lockFileName)?.bytes.toString() ?? '');
     const providedLock = provided.get(lockFileName);
-    const keepsFormer =
-      providedLock === undefined && (await holdsRelease(former, ours, provided, ownMirror));
-    const siteLock = keepsFormer ? former : ours;
     const lock =
-      providedLock === undefined ? siteLock : parseLockFile(await readFile(providedLock, 'utf8'));
+      providedLock === undefined ? ours : parseLockFile(await readFile(providedLock, 'utf8'));
     const [theirs = 'unknown', needed] = [lock, ours].map((one) => one?.info?.abi_version);
     if (needed !== undefined && theirs !== needed)
       throw new Error(
@@ -86,28 +70,17 @@ export class PythonPackageServer {
       if (other !== undefined && !provided.has(wanted))
         report(`PYTHON_PACKAGES: ${other} is not used, because the lock file names ${wanted}.`);
     }
-    if (keepsFormer)
-      report(`The Python packages here are untested versions. The tested: ${officialPackagesUrl}`);
-    // A folder's own lock file may be the former one too.
-    const isFormer = former !== undefined && numpyOf(lock)?.sha256 === numpyOf(former)?.sha256;
-    const url = isFormer ? formerPackagesUrl : officialPackagesUrl;
-    const cache = ownMirror ?? (packagesMirror ? cacheOf({ ...packagesMirror, url }) : undefined);
     return new PythonPackageServer(
       provided,
       new Map(locked.map((one) => [one.file_name, one])),
-      cache,
+      packagesMirror ? new PackageCache(packagesMirror, limits, report) : undefined,
       limits.packageWaitMs,
-      keepsFormer ? former : undefined,
     );
   }
 
   /** False if there is no such package. */
   handle(path: string, request: IncomingMessage, response: ServerResponse): boolean {
     const name = decoded(path.slice(packagesPath.length));
-    if (name === lockFileName && this.formerLock !== undefined) {
-      sendJson(response, 200, this.formerLock);
-      return true;
-    }
     const isMetadata = name.endsWith(metadataSuffix);
     const file = isMetadata ? name.slice(0, -metadataSuffix.length) : name;
     const send = (found: string) =>
@@ -147,24 +120,6 @@ export class PythonPackageServer {
       await this.#fromCache(cache, locked, send, response);
     }
   }
-}
-
-const numpyOf = (lock: Partial<LockFile> | undefined) => lock?.packages?.['numpy'];
-
-/** Whether the operator's folder or mirror has files of `release` that `other` does not name. */
-async function holdsRelease(
-  release: Partial<LockFile> | undefined,
-  other: Partial<LockFile> | undefined,
-  provided: ReadonlyMap<string, string>,
-  mirror: PackageCache | undefined,
-): Promise<boolean> {
-  const names = (lock: typeof release) =>
-    Object.values(lock?.packages ?? {}).map((one) => one.file_name);
-  const common = new Set(names(other));
-  if (names(release).some((name) => provided.has(name) && !common.has(name))) return true;
-  const numpy = numpyOf(release);
-  if (numpy === undefined || mirror === undefined) return false;
-  return mirror.has(numpy, AbortSignal.timeout(mirrorProbeMs));
 }
 
 async function packagesIn(directory: string): Promise<Map<string, string>> {

@@ -11,7 +11,7 @@ import { promisify } from 'node:util';
 import { gzip } from 'node:zlib';
 import { loadPyodide, version } from 'pyodide';
 import type { PyBuffer } from 'pyodide/ffi';
-import { formerPackagesUrl, type LockFile } from '../../data/values/python/pyodide-lock-file.ts';
+import type { LockFile } from '../../data/values/python/pyodide-lock-file.ts';
 import { amalgamate } from './amalgamate.ts';
 import { compileNumpyLibrary, numpyLibrarySources } from './numpy-library.ts';
 import { countDownPolls } from '../../../worker/engines/python/count-down-polls.ts';
@@ -66,13 +66,15 @@ export async function pythonAssets(): Promise<Record<string, Uint8Array>> {
 export async function pythonLockFile(): Promise<Record<string, Uint8Array>> {
   const parse = (bytes: Buffer) => JSON.parse(bytes.toString()) as LockFile;
   const tested = parse(await readFile(resolve('pyodide-packages/pyodide-lock.json')));
-  const former = await readFile(resolve('pyodide/pyodide-lock.json'));
+  const own = parse(await readFile(resolve('pyodide/pyodide-lock.json')));
   const packages = { ...tested.packages };
-  for (const [name, one] of Object.entries(parse(former).packages))
-    packages[name] ??= { ...one, release_url: formerPackagesUrl };
+  for (const [name, one] of Object.entries(own.packages))
+    packages[name] ??= {
+      ...one,
+      release_url: `https://cdn.jsdelivr.net/pyodide/v${version}/full/`,
+    };
   return {
     'packages/pyodide-lock.json': Buffer.from(JSON.stringify({ ...tested, packages })),
-    'packages/former-lock.json': former,
   };
 }
 

@@ -3,10 +3,6 @@
 /** The version in it is that of `pyodide-packages` (python-packages.test.ts). */
 export const officialPackagesUrl = 'https://cdn.jsdelivr.net/pyodide/v314.0.3/full/';
 
-/** Sites used to serve the interpreter's own release, and operators may have copies of it. */
-export const formerPackagesUrl = 'https://cdn.jsdelivr.net/pyodide/v314.0.8/full/';
-export const formerLockFileName = 'former-lock.json';
-
 /** Where a site serves the lock file and the packages. */
 export const packagesPath = '/engines/packages/';
 export const lockFileName = 'pyodide-lock.json';
