@@ -192,7 +192,7 @@ export class GroupDirectory implements SocketHandler {
     if (usesTracker) socket.send(JSON.stringify({ type: 'tracker' }));
   }
 
-  /** Tabs reload, but programs of 0.2.0 cannot be told of an upgrade. They send no origin. */
+  /** Tabs reload after an upgrade, but programs need a person. They send no origin. */
   #reportOutdated({ headers }: IncomingMessage): void {
     if (headers.origin !== undefined || this.nowMs() < this.#nextOutdatedReportAt) return;
     this.#nextOutdatedReportAt = this.nowMs() + outdatedReportEveryMs;

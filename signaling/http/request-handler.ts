@@ -159,7 +159,7 @@ export class RequestHandler {
     )
       return;
     const packagePath = currentPackagePath(path, this.context.packageVersion);
-    // Installation scripts and older clients have the addresses of earlier builds.
+    // The manual and the command that upgrades a client cannot know this build's address.
     if (packagePath !== undefined && packagePath !== path)
       return this.#sendCurrentPackage(request, response, path, packagePath);
     if (packagePath?.endsWith('.tgz'))

@@ -20,7 +20,6 @@ import { networkClient } from './clients/network.ts';
 import { networkContract } from './protocol/contracts/network.ts';
 import { SecurityManager } from './security-manager.ts';
 import {
-  retiredServices,
   serviceCatalogue,
   servicesStartedFirst,
   unlistedServices,
@@ -75,7 +74,7 @@ export async function startKernel(
   const plan = parseBootDocument(options.bootDocument, {
     drivers: siteVocabulary.drivers,
     bindings: bindings.map(({ name }) => name),
-    services: [...catalogue.keys(), ...retiredServices],
+    services: [...catalogue.keys()],
   });
   if (!plan.ok) return plan;
   const { network, networkKey } = options;
@@ -139,8 +138,7 @@ class Boot {
       (name) => this.catalogue.has(name) && !plan.services.includes(name),
     );
     const first = servicesStartedFirst.filter((name) => this.catalogue.has(name));
-    const listed = plan.services.filter((name) => !retiredServices.includes(name));
-    const services = [...new Set([...first, ...listed, ...more])];
+    const services = [...new Set([...first, ...plan.services, ...more])];
     const starting = this.#startServices(services, dispatcher, security);
     dispatcher.expect(services, starting);
     const started = await starting;

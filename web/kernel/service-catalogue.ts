@@ -43,8 +43,6 @@ export const unlistedServices: readonly string[] = [
   'storage',
   'roster',
 ];
-/** An older boot document may still name these, which is ignored. */
-export const retiredServices: readonly string[] = ['lending'];
 /** Started before all others: it must be listening when `membership` connects to the server. */
 export const servicesStartedFirst: readonly string[] = ['tracker'];
 

@@ -167,7 +167,7 @@ class Connection {
   /** The last state reported, so that the listener receives only changes. */
   #lastReported: string | undefined;
   #group: GroupId | null;
-  /** Whether the server confirmed the tracker on this socket. An older server does not. */
+  /** Whether the server confirmed the tracker on this socket. */
   #hasTracker = false;
   #stopped = false;
 

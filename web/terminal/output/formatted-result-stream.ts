@@ -241,10 +241,10 @@ export class FormattedResultStream {
   }
 
   #shown(failure: ItemFailure): ItemFailure {
-    // A key with $ would turn the failure into a `$map`. Python's client 0.2.0 fails on the others.
+    // A key with $ would turn the failure into a `$map`.
     if (this.form === 'typed' || this.form === 'encoded')
       return Object.fromEntries(
-        Object.entries(failure).filter(([key]) => !/^(?:\$|index$|self$)/.test(key)),
+        Object.entries(failure).filter(([key]) => !key.startsWith('$')),
       ) as ItemFailure;
     const { mapStack } = this.options;
     return mapStack ? withMappedStacks(failure, mapStack) : failure;

@@ -6,7 +6,7 @@ const script = `if (window === top) {
   dispatchEvent(new Event('${headlessMark}'));
 }`;
 
-/** The profile's tabs draw no dashboard, from now on. A site of 0.3.0 or earlier still draws it. */
+/** The profile's tabs draw no dashboard, from now on. */
 export async function hideDashboard(context: BrowserContext): Promise<void> {
   await context.addInitScript(script);
   await Promise.all(context.pages().map((page) => page.evaluate(script)));

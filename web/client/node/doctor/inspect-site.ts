@@ -12,7 +12,6 @@ import { probeOverUdp, type UdpProbe } from '../udp-probe.ts';
 /** For any one exchange with the site. */
 export const responseMsMax = 10_000;
 
-/** Older servers lack some fields. */
 const healthSchema = v.partial(
   v.object({
     version: v.string(),
