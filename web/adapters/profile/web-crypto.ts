@@ -4,6 +4,7 @@
 // IndexedDB stores as such, so signing never touches the seed. The seed has a table of its own and
 // is read only for export and for keyed hashes. Without it, an identity could not move to another browser, and would be
 // lost with the profile.
+import { base64urlnopad } from '@scure/base';
 import { openDB, type DBSchema, type IDBPDatabase } from 'idb';
 import { backoffMs } from '../../kernel/lib/async/backoff.ts';
 import { bytesOfHex, concatBytes, hexOf } from '../../kernel/lib/bytes/bytes.ts';
@@ -252,8 +253,7 @@ async function exportedPublicKey(pkcs8: Uint8Array<ArrayBuffer>): Promise<Uint8A
   const extractable = await crypto.subtle.importKey('pkcs8', pkcs8, algorithm, true, ['sign']);
   const { x } = await crypto.subtle.exportKey('jwk', extractable);
   if (x === undefined) throw new Error('the exported JWK has no public key');
-  const binary = atob(x.replaceAll('-', '+').replaceAll('_', '/'));
-  return Uint8Array.from(binary, (letter) => letter.charCodeAt(0));
+  return base64urlnopad.decode(x);
 }
 
 /** The fallback, loaded on demand. It takes 70 ms. */

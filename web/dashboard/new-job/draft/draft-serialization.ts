@@ -1,9 +1,9 @@
 // Saves a draft as a JSON file or a link, and reads it back. The contents of local files are not
 // included.
+import { base64urlnopad } from '@scure/base';
 import * as v from 'valibot';
 import { layerSpecsSchema } from '../../../client/api/layer-spec.ts';
 import { emptyLock, lockSchema } from '../../../data/packages/npm-lock.ts';
-import { base64Of } from '../../../data/values/base64.ts';
 import { concatBytes } from '../../../kernel/lib/bytes/bytes.ts';
 import { defaultRuntime, runtimes } from '../../../kernel/lib/jobs/runtimes.ts';
 import { codeBytesMax } from '../../../kernel/limits.ts';
@@ -118,7 +118,7 @@ export async function draftToFragment(draft: Draft): Promise<string> {
     new CompressionStream('deflate-raw'),
     new TextEncoder().encode(draftToText(draft)),
   );
-  return base64Of(bytes).replaceAll('+', '-').replaceAll('/', '_').replaceAll('=', '');
+  return base64urlnopad.encode(bytes);
 }
 
 /** Guards against decompression bombs. */
@@ -128,8 +128,7 @@ const inflatedBytesMax = 24_000_000;
 export async function draftFromFragment(fragment: string): Promise<Draft> {
   let inflated: Uint8Array;
   try {
-    const binary = atob(fragment.replaceAll('-', '+').replaceAll('_', '/'));
-    const bytes = Uint8Array.from(binary, (letter) => letter.charCodeAt(0));
+    const bytes = new Uint8Array(base64urlnopad.decode(fragment));
     inflated = await pipeBytes(new DecompressionStream('deflate-raw'), bytes);
   } catch {
     throw new Error(

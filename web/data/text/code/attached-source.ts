@@ -1,6 +1,6 @@
 // Compiled code carries the files that it was made from in a last line, as an inline source map.
 // Anybody can attach any text, so only lazy-compiler.ts may confirm it as the code's source.
-import { base64Of } from '../../values/base64.ts';
+import { base64Of, bytesOfBase64 } from '../../values/base64.ts';
 
 const prefix = '\n//# sourceMappingURL=data:application/json;charset=utf-8;base64,';
 
@@ -44,7 +44,7 @@ export function withoutSourceMap(code: string): string {
 export function attachedMapOf(code: string): { readonly sourcesContent?: unknown[] } | undefined {
   const base64 = code.slice(withoutSourceMap(code).length + prefix.length);
   try {
-    const json = new TextDecoder().decode(Uint8Array.from(atob(base64), (c) => c.charCodeAt(0)));
+    const json = new TextDecoder().decode(bytesOfBase64(base64));
     return JSON.parse(json) as object;
   } catch {
     return undefined;
