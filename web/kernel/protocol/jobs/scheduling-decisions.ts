@@ -1,5 +1,5 @@
-// What a scheduler has decided about a job's items, and why. Each reason stands for one rule in the
-// section "Scheduling" of docs/internals/architecture.md.
+// What a scheduler has decided about a job's items, and why. The section "Scheduling" of
+// docs/internals/architecture.md has the overview.
 import * as v from 'valibot';
 import { amount, peerIdSchema, positive, rangeSchema } from '../schemas.ts';
 
