@@ -208,15 +208,9 @@ def start(tmp_path):
     return start
 
 
-# The tests of these files start many local pools.
-POOL_HEAVY = ("test_behaviours", "test_resume_folders", "test_resume_inputs", "test_sample_check")
-
-
 @pytest.fixture(autouse=True)
 def without_other_test_modules(request, monkeypatch):
     """A local pool hashes the user's modules, and every collected test file counts as one."""
-    if request.module.__name__ not in POOL_HEAVY:
-        return
     used = {getattr(value, "__module__", None) for value in vars(request.module).values()}
     for name in list(sys.modules):
         if name.startswith("test_") and name not in used:
