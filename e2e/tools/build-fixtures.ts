@@ -5,10 +5,10 @@ import { cachedDeno } from '../harness/deno.ts';
 import { builtRelease, lastRelease } from '../harness/past-releases.ts';
 import { wheelsFolder } from '../harness/python-wheels.ts';
 
-async function preparePrograms(): Promise<void> {
-  await preparedProgram('fasttree');
-  await preparedProgram('sqlite3');
-}
-
 // Each takes about one core.
-await Promise.all([preparePrograms(), builtRelease(lastRelease), wheelsFolder(), cachedDeno()]);
+await Promise.all([
+  preparedProgram('sqlite3'),
+  builtRelease(lastRelease),
+  wheelsFolder(),
+  cachedDeno(),
+]);

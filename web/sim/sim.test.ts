@@ -42,9 +42,10 @@ describe('a group of tabs under faults', () => {
 
 describe('a run', () => {
   it('is deterministic for a seed', async () => {
+    const peers = sized({ ci: 4, soak: 7 });
     const [first, second] = [
-      await runSimulation('twice', { peers: 7 }),
-      await runSimulation('twice', { peers: 7 }),
+      await runSimulation('twice', { peers }),
+      await runSimulation('twice', { peers }),
     ];
     expect(second).toEqual(first);
     expect(first.events).toBeGreaterThan(1_000);

@@ -120,56 +120,62 @@ test.describe('on three donors', () => {
     await page.evaluate((app) => globalThis.lull.app(app).end(), id);
   });
 
-  test('two processes, and threads that contend for a lock, are in the same state on all replicas at 100 points', async () => {
-    const { page } = group.submitter;
-    const id = await hostCommandApp(page, 'notes | contenders', {
-      notes: await notesProgram(),
-      contenders: contendersProgram(),
-    });
-    await keptBy(page, id, 3);
-    const states = new Set<unknown>();
-    for (const n of upTo(100)) {
-      expect(await callApp(page, id, n % 2 === 0 ? 'chance' : `note ${n}`)).toMatch(/^[a-p]{4}$/);
-      const hashes = await hashesOf(page, id);
-      expect(hashes).toEqual([hashes[0], hashes[0], hashes[0]]);
-      states.add(hashes[0]);
-    }
-    expect(states.size).toBe(100);
-  });
-});
-
-test('a 64 MiB program moves under load, and leaves a donor whose user returns', async ({
-  cluster,
-}) => {
-  const { donors, submitter } = await cluster.donorsAndSubmitter(2);
-  const { page } = submitter;
-  const id = await hostCommandApp(
-    page,
-    'notes',
-    { notes: await notesProgram(64) },
-    { replicas: 1 },
+  test(
+    'two processes, and threads that contend for a lock, are in the same state on all replicas at 100 points',
+    { tag: '@soak-only' },
+    async () => {
+      const { page } = group.submitter;
+      const id = await hostCommandApp(page, 'notes | contenders', {
+        notes: await notesProgram(),
+        contenders: contendersProgram(),
+      });
+      await keptBy(page, id, 3);
+      const states = new Set<unknown>();
+      for (const n of upTo(100)) {
+        expect(await callApp(page, id, n % 2 === 0 ? 'chance' : `note ${n}`)).toMatch(/^[a-p]{4}$/);
+        const hashes = await hashesOf(page, id);
+        expect(hashes).toEqual([hashes[0], hashes[0], hashes[0]]);
+        states.add(hashes[0]);
+      }
+      expect(states.size).toBe(100);
+    },
   );
-  const calls = startAppLoad(page, id, (n) => `note ${n}`);
-  await calls.more(20);
-  const [before] = await appMembersOf(page, id);
-  const { to } = await page.evaluate((app) => globalThis.lull.app(app).move(), id);
-  await calls.more(20);
-  await calls.stop();
-  const count = calls.answers.length;
-  expect(to).not.toBe(before);
-  await expect.poll(() => appMembersOf(page, id)).toEqual([to]);
-  expect(calls.answers).toEqual(upTo(count).map(String));
-  console.log(`blackout of the move: ${Math.round(Math.max(...calls.tookMs.slice(10)))} ms`);
-
-  const keeper = await primaryAmong(donors, page, id);
-  await donate(keeper.page, { idleAfterSeconds: 600, whenBusy: 'yield' });
-  await keeper.page.keyboard.press('a');
-  await expect(sandboxesIn(keeper.page)).toHaveCount(0);
-  expect(await callApp(page, id, 'session')).toBe(String(count));
-  await expect
-    .poll(() => infoOf(keeper.page, id))
-    .toMatchObject({ here: false, members: [before] });
 });
+
+test(
+  'a 64 MiB program moves under load, and leaves a donor whose user returns',
+  { tag: '@soak-only' },
+  async ({ cluster }) => {
+    const { donors, submitter } = await cluster.donorsAndSubmitter(2);
+    const { page } = submitter;
+    const id = await hostCommandApp(
+      page,
+      'notes',
+      { notes: await notesProgram(64) },
+      { replicas: 1 },
+    );
+    const calls = startAppLoad(page, id, (n) => `note ${n}`);
+    await calls.more(20);
+    const [before] = await appMembersOf(page, id);
+    const { to } = await page.evaluate((app) => globalThis.lull.app(app).move(), id);
+    await calls.more(20);
+    await calls.stop();
+    const count = calls.answers.length;
+    expect(to).not.toBe(before);
+    await expect.poll(() => appMembersOf(page, id)).toEqual([to]);
+    expect(calls.answers).toEqual(upTo(count).map(String));
+    console.log(`blackout of the move: ${Math.round(Math.max(...calls.tookMs.slice(10)))} ms`);
+
+    const keeper = await primaryAmong(donors, page, id);
+    await donate(keeper.page, { idleAfterSeconds: 600, whenBusy: 'yield' });
+    await keeper.page.keyboard.press('a');
+    await expect(sandboxesIn(keeper.page)).toHaveCount(0);
+    expect(await callApp(page, id, 'session')).toBe(String(count));
+    await expect
+      .poll(() => infoOf(keeper.page, id))
+      .toMatchObject({ here: false, members: [before] });
+  },
+);
 
 test(
   'the SQLite shell loses no write of three users when its primary is killed repeatedly',

@@ -102,34 +102,36 @@ test('donors and submitter have the same statement for a compiled program, and c
   expect(await savedCsv(submitterPage)).toContain(`${of},'=trees,40,${taken.total.cpuMs},`);
 });
 
-test('a statement outlives its job and every tab, and keeps the rates of its time', async ({
-  shell,
-}) => {
-  const startSite = async (port: number, thousandCalls: number) => {
-    const RATES = JSON.stringify({ unit: 'EUR', thousandCalls });
-    const site = shell.start(lull('start', '--port', String(port)), { RATES });
-    await site.prints('Lull is at');
-    return { ...site, port: portIn(site.output.stdout)! };
-  };
-  const run = async (...args: string[]) => {
-    const output = await shell.run(lull(...args));
-    expect(output).toMatchObject({ code: 0 });
-    return output.stdout;
-  };
-  await shell.write({ 'square.mjs': 'export default (n) => n * n;' });
-  const site = await startSite(0, 1);
-  shell.env['LULL_URL'] = `http://localhost:${site.port}`;
-  const donor = await (await cluster.profile()).tab(shell.env['LULL_URL']);
-  await donate(donor);
-  await run('map', 'square.mjs', '--range', '0..40');
-  await run('delete', '--finished');
+test(
+  'a statement outlives its job and every tab, and keeps the rates of its time',
+  { tag: '@soak-only' },
+  async ({ shell }) => {
+    const startSite = async (port: number, thousandCalls: number) => {
+      const RATES = JSON.stringify({ unit: 'EUR', thousandCalls });
+      const site = shell.start(lull('start', '--port', String(port)), { RATES });
+      await site.prints('Lull is at');
+      return { ...site, port: portIn(site.output.stdout)! };
+    };
+    const run = async (...args: string[]) => {
+      const output = await shell.run(lull(...args));
+      expect(output).toMatchObject({ code: 0 });
+      return output.stdout;
+    };
+    await shell.write({ 'square.mjs': 'export default (n) => n * n;' });
+    const site = await startSite(0, 1);
+    shell.env['LULL_URL'] = `http://localhost:${site.port}`;
+    const donor = await (await cluster.profile()).tab(shell.env['LULL_URL']);
+    await donate(donor);
+    await run('map', 'square.mjs', '--range', '0..40');
+    await run('delete', '--finished');
 
-  site.child.kill();
-  await site.ended;
-  await startSite(site.port, 5);
-  await run('map', 'square.mjs', '--range', '0..10');
-  const credits = await savedCsv(donor);
-  await donor.close();
-  expect(await run('usage', '--csv')).toBe(credits);
-  expect(await run('usage')).toMatch(/^Total +0\.09 +50 /m);
-});
+    site.child.kill();
+    await site.ended;
+    await startSite(site.port, 5);
+    await run('map', 'square.mjs', '--range', '0..10');
+    const credits = await savedCsv(donor);
+    await donor.close();
+    expect(await run('usage', '--csv')).toBe(credits);
+    expect(await run('usage')).toMatch(/^Total +0\.09 +50 /m);
+  },
+);

@@ -27,7 +27,7 @@ const survivors = (folder: string) =>
 
 test.afterEach(({ shell }) => expect.poll(() => survivors(shell.folder)).toEqual([]));
 
-test('a checked job gets as many donors as it needs', async ({ shell }) => {
+test('a checked job gets as many donors as it needs', { tag: '@soak-only' }, async ({ shell }) => {
   await shell.write({ 'square.mjs': square });
   const { code, stdout } = await shell.run(
     offline(lull('map', 'square.mjs', '--range', '3..4', '--redundancy', '2', '--full')),

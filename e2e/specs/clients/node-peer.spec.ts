@@ -27,28 +27,30 @@ test("--local computes only the user's own job", async ({ shell }) => {
   expect(await strangers.evaluate((job) => job.progress.committed)).toBe(0);
 });
 
-test('an audited job starts a local donor for its audit, or waits and says why', async ({
-  shell,
-}) => {
-  await cluster.donor();
-  const audited = [...squares, '--redundancy', 'audited'];
-  const results = lull(
-    'results',
-    (await shell.run(lull(...audited, '--detach'), withoutBrowser)).stdout.trim(),
-    '--full',
-  );
-  const waiting = shell.start(results, withoutBrowser);
-  await expect
-    .poll(() => waiting.output.stderr, { timeout: 60_000 })
-    .toContain('an audit that cannot run on this machine');
-  expect(waiting.output.stdout).toBe('');
-  for (const { code, stdout } of [
-    await shell.run(results),
-    await waiting.ended,
-    await shell.run(lull(...audited, '--full')),
-  ])
-    expect([code, stdout.match(/"checked":"audited"/g)?.length]).toEqual([0, 3]);
-});
+test(
+  'an audited job starts a local donor for its audit, or waits and says why',
+  { tag: '@soak-only' },
+  async ({ shell }) => {
+    await cluster.donor();
+    const audited = [...squares, '--redundancy', 'audited'];
+    const results = lull(
+      'results',
+      (await shell.run(lull(...audited, '--detach'), withoutBrowser)).stdout.trim(),
+      '--full',
+    );
+    const waiting = shell.start(results, withoutBrowser);
+    await expect
+      .poll(() => waiting.output.stderr, { timeout: 60_000 })
+      .toContain('an audit that cannot run on this machine');
+    expect(waiting.output.stdout).toBe('');
+    for (const { code, stdout } of [
+      await shell.run(results),
+      await waiting.ended,
+      await shell.run(lull(...audited, '--full')),
+    ])
+      expect([code, stdout.match(/"checked":"audited"/g)?.length]).toEqual([0, 3]);
+  },
+);
 
 test('a private network is joined by its invite link', async ({ shell }) => {
   const invite = ['--url', `${cluster.server.url}/#join=${'ab'.repeat(32)}&name=Lab`];

@@ -63,22 +63,24 @@ async function workspace(site: string, files: Readonly<Record<string, string>>) 
   };
 }
 
-test('two scripts get exact values through their own gateways, and the CSV shows them', async ({
-  cluster,
-}) => {
-  await Promise.all([cluster.donor(), cluster.donor()]);
-  const { run } = await workspace(cluster.server.url, {
-    'first.py': first,
-    'second.py': second,
-    'doses.csv': 'dose,10\n1.0,3\n2.5,4\n',
-  });
-  const { stdout: job, stderr } = await run('python3', 'first.py');
-  expect(stderr.match(/starting the gateway/g)).toHaveLength(2);
-  expect(stderr).toMatch(/lull: item 0: first.py:\d+: UserWarning: did not converge/);
-  expect((await run('lull', 'results', job, '--csv')).stdout).toContain(
-    '2,"[""1000000000000000001"",""2024-12-25""]"',
-  );
-});
+test(
+  'two scripts get exact values through their own gateways, and the CSV shows them',
+  { tag: '@soak-only' },
+  async ({ cluster }) => {
+    await Promise.all([cluster.donor(), cluster.donor()]);
+    const { run } = await workspace(cluster.server.url, {
+      'first.py': first,
+      'second.py': second,
+      'doses.csv': 'dose,10\n1.0,3\n2.5,4\n',
+    });
+    const { stdout: job, stderr } = await run('python3', 'first.py');
+    expect(stderr.match(/starting the gateway/g)).toHaveLength(2);
+    expect(stderr).toMatch(/lull: item 0: first.py:\d+: UserWarning: did not converge/);
+    expect((await run('lull', 'results', job, '--csv')).stdout).toContain(
+      '2,"[""1000000000000000001"",""2024-12-25""]"',
+    );
+  },
+);
 
 const study = `
 import lull, time
@@ -156,7 +158,7 @@ assert results == [2 * n for n in range(60)], results
 print(results.job.id, end="")
 `;
 
-// In CI, node-peer.spec.ts audits over the same kind of connection.
+// In CI, audit.test.ts audits in virtual time.
 test(
   "the gateway audits a script's job in a browser of its own",
   { tag: '@soak-only' },

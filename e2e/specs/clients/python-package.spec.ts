@@ -9,7 +9,6 @@ import { cachedDeno } from '../../harness/deno.ts';
 import { guide, pipCommand } from '../../harness/python-guide.ts';
 import { installFromSite, python, root, succeed } from '../../harness/python-install.ts';
 import { siteWithWheels } from '../../harness/python-wheels.ts';
-import { sized } from '../../harness/soak-size.ts';
 import { Shell } from '../../harness/user-shell.ts';
 
 // Inside the checkout, the client would use the checkout's command line.
@@ -29,7 +28,7 @@ test.afterAll(() => site.close());
 
 test(
   'scripts for a process pool, joblib and Dask print the same with one line changed',
-  { tag: '@soak' },
+  { tag: '@soak-only' },
   async ({ shell }) => {
     await site.cluster.donor();
     // joblib and Dask are the system's.
@@ -52,7 +51,7 @@ test(
       ],
     ] as const;
     // test_drop_in.py compares them all, without a browser.
-    for (const [name, before, after] of sized({ ci: scripts.slice(1, 2), soak: [...scripts] })) {
+    for (const [name, before, after] of scripts) {
       const source = await readFile(join(root, 'web/python/tests/scripts', name), 'utf8');
       expect(source).toContain(before);
       await shell.write({ [name]: source });

@@ -95,33 +95,35 @@ ${keyword} run(n, task):
     text = open(f"data/{n}").read().strip()
     return [text + helper.unit, now() - began, random.random()]`;
 
-test('Python waits for a packed file, and its virtual clock does not notice', async ({
-  cluster,
-}) => {
-  const { page } = (await cluster.donorsAndSubmitter(2)).submitter;
-  const run = (code: string, step: number) =>
-    page.evaluate(
-      async ([source, every]) => {
-        const shared: Record<string, string> = { 'helper.py': 'unit = " m"' };
-        for (let n = 0; n < 600; n += every) shared[`data/${n}`] = `${n}`.padEnd(10_000);
-        const job = globalThis.lull.map(source, [500, 300, 100], {
-          runtime: 'python',
-          shared,
-          seed: 1,
-          // Only a checked job has a virtual clock.
-          redundancy: 2,
-        });
-        return {
-          values: await job.values(),
-          logs: (await job.results()).map(({ logs }) => logs),
-        };
-      },
-      [code, step] as const,
-    );
-  for (const code of ['def', 'async def'].map(pythonJob)) {
-    const loose = await run(code, 100);
-    expect(loose.values[0]).toContain('500 m');
-    expect(loose.logs[0]).toContain('opening');
-    expect(await run(code, 1)).toEqual(loose);
-  }
-});
+test(
+  'Python waits for a packed file, and its virtual clock does not notice',
+  { tag: '@soak-only' },
+  async ({ cluster }) => {
+    const { page } = (await cluster.donorsAndSubmitter(2)).submitter;
+    const run = (code: string, step: number) =>
+      page.evaluate(
+        async ([source, every]) => {
+          const shared: Record<string, string> = { 'helper.py': 'unit = " m"' };
+          for (let n = 0; n < 600; n += every) shared[`data/${n}`] = `${n}`.padEnd(10_000);
+          const job = globalThis.lull.map(source, [500, 300, 100], {
+            runtime: 'python',
+            shared,
+            seed: 1,
+            // Only a checked job has a virtual clock.
+            redundancy: 2,
+          });
+          return {
+            values: await job.values(),
+            logs: (await job.results()).map(({ logs }) => logs),
+          };
+        },
+        [code, step] as const,
+      );
+    for (const code of ['def', 'async def'].map(pythonJob)) {
+      const loose = await run(code, 100);
+      expect(loose.values[0]).toContain('500 m');
+      expect(loose.logs[0]).toContain('opening');
+      expect(await run(code, 1)).toEqual(loose);
+    }
+  },
+);

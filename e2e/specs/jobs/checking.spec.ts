@@ -11,7 +11,6 @@ import {
 } from '../../harness/cluster.ts';
 import { donate, waitForMembers } from '../../harness/profile.ts';
 import { goTo } from '../../harness/navigation.ts';
-import { sized } from '../../harness/soak-size.ts';
 
 const identityOf = ({ page }: Peer) => page.evaluate(() => globalThis.lull.self.identity);
 
@@ -151,8 +150,8 @@ test.describe('a long program, checked by intervals', () => {
     };
   }
 
-  test('is confirmed by one repeated interval', { tag: '@soak' }, async ({ cluster }) => {
-    const seconds = sized({ ci: 12, soak: 120 });
+  test('is confirmed by one repeated interval', { tag: '@soak-only' }, async ({ cluster }) => {
+    const seconds = 120;
     const { card, ...found } = await check(cluster, await cluster.join(), seconds);
     expect(found).toMatchObject({ checked: 'intervals', intervals: 1, faults: [] });
     await expect(card).toContainText('1 interval');

@@ -60,22 +60,24 @@ test("a Python job gets its own modules, the user's packages, and a wheel that t
   );
 });
 
-test("--cross-check finds an overflow that the user's own Python does not have", async ({
-  shell,
-}) => {
-  await shell.write({
-    'job.py':
-      'import ctypes\ndef run(row, task): return ctypes.c_long(sum(range(row["n"]))).value, row["x"] * task.args',
-    'rows.csv': 'n,x\n10,2.0\n1000,0.5\n100000,1.5\n',
-  });
-  const { code, stdout, stderr } = await shell.run(
-    lull('map', 'job.py', '--table', 'rows.csv', '--args', '2', '--cross-check', '3'),
-  );
-  expect([code, stdout]).toEqual([1, expect.stringContaining('704982704')]);
-  expect(stderr.match(/Item.*/g)).toEqual([
-    'Item 2: result[0] is 704982704 on donors, but 4999950000 here.',
-  ]);
-});
+test(
+  "--cross-check finds an overflow that the user's own Python does not have",
+  { tag: '@soak-only' },
+  async ({ shell }) => {
+    await shell.write({
+      'job.py':
+        'import ctypes\ndef run(row, task): return ctypes.c_long(sum(range(row["n"]))).value, row["x"] * task.args',
+      'rows.csv': 'n,x\n10,2.0\n1000,0.5\n100000,1.5\n',
+    });
+    const { code, stdout, stderr } = await shell.run(
+      lull('map', 'job.py', '--table', 'rows.csv', '--args', '2', '--cross-check', '3'),
+    );
+    expect([code, stdout]).toEqual([1, expect.stringContaining('704982704')]);
+    expect(stderr.match(/Item.*/g)).toEqual([
+      'Item 2: result[0] is 704982704 on donors, but 4999950000 here.',
+    ]);
+  },
+);
 
 test('--outputs saves what a Python job writes there, and nothing else', async ({ shell }) => {
   await shell.write({

@@ -1,4 +1,4 @@
-// In CI, groups.spec.ts cuts and heals groups with the same parts.
+// In CI, sharded.test.ts cuts and heals groups in virtual time.
 import { fileURLToPath } from 'node:url';
 import { expect } from '@playwright/test';
 import { test } from '../../harness/shell.ts';

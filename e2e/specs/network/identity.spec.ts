@@ -161,127 +161,133 @@ const peersOn = (page: Page) =>
   page.evaluate(() => globalThis.lull.peers().map(({ peer }) => peer as string));
 const selfOn = (page: Page) => page.evaluate(() => globalThis.lull.self.peer as string);
 
-test('a private network is joined by link and isolated; returning to the public one restores its state', async ({
-  cluster,
-}) => {
-  const [founder, outside, another] = (await Promise.all(
-    ['/settings', '/', '/'].map((path) => cluster.join(path)),
-  )) as [Peer, Peer, Peer];
-  await donate(founder.page);
-  await Promise.all([founder, outside, another].map(({ page }) => waitForMembers(page, 3)));
-  const second = await founder.profile.tab(`${cluster.server.url}/jobs`);
+test(
+  'a private network is joined by link and isolated; returning to the public one restores its state',
+  { tag: '@soak-only' },
+  async ({ cluster }) => {
+    const [founder, outside, another] = (await Promise.all(
+      ['/settings', '/', '/'].map((path) => cluster.join(path)),
+    )) as [Peer, Peer, Peer];
+    await donate(founder.page);
+    await Promise.all([founder, outside, another].map(({ page }) => waitForMembers(page, 3)));
+    const second = await founder.profile.tab(`${cluster.server.url}/jobs`);
 
-  await founder.page.getByLabel('Create a private network').fill('Class 10b');
-  await founder.page.getByRole('button', { name: 'Create', exact: true }).click();
-  const question = founder.page.getByRole('dialog');
-  await expect(question).toContainText('This browser stops donating to the public network.');
-  await question.getByRole('button', { name: 'Create and switch' }).click();
-  await expect(founder.page.getByRole('heading', { level: 1 })).toContainText('in Class 10b');
-  await founder.page.evaluate(() => globalThis.lull.ready);
-  // The profile's other tab has switched too.
-  await expect(second.getByText('private: Class 10b')).toBeVisible();
-  await second.close();
-  // Consent to donate is requested again.
-  expect(await founder.page.evaluate(() => globalThis.lull.metrics().resources.consent)).toBeNull();
-  const link = await inviteLinkOn(founder.page, founder.profile);
+    await founder.page.getByLabel('Create a private network').fill('Class 10b');
+    await founder.page.getByRole('button', { name: 'Create', exact: true }).click();
+    const question = founder.page.getByRole('dialog');
+    await expect(question).toContainText('This browser stops donating to the public network.');
+    await question.getByRole('button', { name: 'Create and switch' }).click();
+    await expect(founder.page.getByRole('heading', { level: 1 })).toContainText('in Class 10b');
+    await founder.page.evaluate(() => globalThis.lull.ready);
+    // The profile's other tab has switched too.
+    await expect(second.getByText('private: Class 10b')).toBeVisible();
+    await second.close();
+    // Consent to donate is requested again.
+    expect(
+      await founder.page.evaluate(() => globalThis.lull.metrics().resources.consent),
+    ).toBeNull();
+    const link = await inviteLinkOn(founder.page, founder.profile);
 
-  // A newcomer reads the invitation, which survives a reload, and donates with one click.
-  const profile = await cluster.profile();
-  let page = await profile.context.newPage();
-  // Without its key, the link leads into no network.
-  const keyless = link.split('#')[0]!;
-  await page.goto(keyless);
-  await expect(page.getByRole('alert')).toContainText('its key is missing or damaged');
-  await expect(page.evaluate(() => globalThis.lull.map((n) => n, [1]).ready)).rejects.toThrow(
-    'its key is missing or damaged',
-  );
-  await page.goto(link);
-  const invitation = page.getByRole('dialog', { name: 'Invitation' });
-  await expect(invitation).toContainText('Where <b>bed nets</b> save lives');
-  expect(page.url()).toBe(keyless);
-  await page.reload();
-  await expect(invitation).toContainText('From “Ada”');
-  await expect(invitation).not.toContainText('This browser leaves');
-  const { look, wrong } = await createAccessibilityChecker(page);
-  await look('an invitation');
-  expect(wrong).toEqual([]);
-  await page.getByRole('button', { name: 'Accept and donate' }).click();
-  await expect(page.getByRole('button', { name: 'Stop donating' })).toBeVisible();
-  await waitForMembers(founder.page, 2);
+    // A newcomer reads the invitation, which survives a reload, and donates with one click.
+    const profile = await cluster.profile();
+    let page = await profile.context.newPage();
+    // Without its key, the link leads into no network.
+    const keyless = link.split('#')[0]!;
+    await page.goto(keyless);
+    await expect(page.getByRole('alert')).toContainText('its key is missing or damaged');
+    await expect(page.evaluate(() => globalThis.lull.map((n) => n, [1]).ready)).rejects.toThrow(
+      'its key is missing or damaged',
+    );
+    await page.goto(link);
+    const invitation = page.getByRole('dialog', { name: 'Invitation' });
+    await expect(invitation).toContainText('Where <b>bed nets</b> save lives');
+    expect(page.url()).toBe(keyless);
+    await page.reload();
+    await expect(invitation).toContainText('From “Ada”');
+    await expect(invitation).not.toContainText('This browser leaves');
+    const { look, wrong } = await createAccessibilityChecker(page);
+    await look('an invitation');
+    expect(wrong).toEqual([]);
+    await page.getByRole('button', { name: 'Accept and donate' }).click();
+    await expect(page.getByRole('button', { name: 'Stop donating' })).toBeVisible();
+    await waitForMembers(founder.page, 2);
 
-  const job = await submitByClicks(founder.page, 'Ours');
-  const cause = () => page.getByRole('region', { name: 'Your cause' });
-  await expect(async () => {
-    // Default settings yield to other tests that keep this machine busy.
-    if (await page.getByRole('heading', { name: 'Lull is waiting' }).isVisible())
-      await page.getByLabel('Even while I use this machine').click();
-    expect(await cause().textContent()).toContain('Finished');
-  }).toPass();
-  await page.close();
-  page = await profile.tab(cluster.server.url);
-  await expect(cause()).toContainText(
-    /bed nets.*Finished: 100 of 100 items done.*You computed 100 items/,
-  );
+    const job = await submitByClicks(founder.page, 'Ours');
+    const cause = () => page.getByRole('region', { name: 'Your cause' });
+    await expect(async () => {
+      // Default settings yield to other tests that keep this machine busy.
+      if (await page.getByRole('heading', { name: 'Lull is waiting' }).isVisible())
+        await page.getByLabel('Even while I use this machine').click();
+      expect(await cause().textContent()).toContain('Finished');
+    }).toPass();
+    await page.close();
+    page = await profile.tab(cluster.server.url);
+    await expect(cause()).toContainText(
+      /bed nets.*Finished: 100 of 100 items done.*You computed 100 items/,
+    );
 
-  const inside = [await selfOn(founder.page), await selfOn(page)].toSorted();
-  const publicOnes = [await selfOn(outside.page), await selfOn(another.page)].toSorted();
-  for (const each of [founder.page, page]) {
-    for (const peer of publicOnes) expect(await peersOn(each)).not.toContain(peer);
-    // The founder's closed second tab is listed until its departure is noticed.
-    await expect.poll(async () => (await peersOn(each)).toSorted()).toEqual(inside);
-  }
-  for (const each of [outside.page, another.page]) {
-    await expect.poll(async () => (await peersOn(each)).toSorted()).toEqual(publicOnes);
-    expect(await each.evaluate((id) => globalThis.lull.job(id) ?? null, job)).toBeNull();
-  }
-  await outside.page.goto(`${cluster.server.url}/jobs/${job}`);
-  await expect(
-    outside.page.getByRole('heading', { level: 1, name: 'Job not found' }),
-  ).toBeVisible();
+    const inside = [await selfOn(founder.page), await selfOn(page)].toSorted();
+    const publicOnes = [await selfOn(outside.page), await selfOn(another.page)].toSorted();
+    for (const each of [founder.page, page]) {
+      for (const peer of publicOnes) expect(await peersOn(each)).not.toContain(peer);
+      // The founder's closed second tab is listed until its departure is noticed.
+      await expect.poll(async () => (await peersOn(each)).toSorted()).toEqual(inside);
+    }
+    for (const each of [outside.page, another.page]) {
+      await expect.poll(async () => (await peersOn(each)).toSorted()).toEqual(publicOnes);
+      expect(await each.evaluate((id) => globalThis.lull.job(id) ?? null, job)).toBeNull();
+    }
+    await outside.page.goto(`${cluster.server.url}/jobs/${job}`);
+    await expect(
+      outside.page.getByRole('heading', { level: 1, name: 'Job not found' }),
+    ).toBeVisible();
 
-  // One link leads to both the network and the job, and asks to compute on machines in use. A
-  // member of the network goes straight to the job.
-  await page.goto(`${cluster.server.url}/jobs/${job}`);
-  await page.locator('summary', { hasText: 'More' }).click();
-  await page.getByRole('button', { name: 'Share this job' }).click();
-  await page.getByLabel('Ask them to compute while they use their machines').check();
-  const toJob = (await page.locator('.share-link').textContent())!;
-  await page.goto('about:blank');
-  await page.goto(toJob);
-  await expect(page.getByRole('heading', { level: 1, name: 'Ours' })).toBeVisible();
-  await expect(page.getByRole('dialog')).toBeHidden();
+    // One link leads to both the network and the job, and asks to compute on machines in use. A
+    // member of the network goes straight to the job.
+    await page.goto(`${cluster.server.url}/jobs/${job}`);
+    await page.locator('summary', { hasText: 'More' }).click();
+    await page.getByRole('button', { name: 'Share this job' }).click();
+    await page.getByLabel('Ask them to compute while they use their machines').check();
+    const toJob = (await page.locator('.share-link').textContent())!;
+    await page.goto('about:blank');
+    await page.goto(toJob);
+    await expect(page.getByRole('heading', { level: 1, name: 'Ours' })).toBeVisible();
+    await expect(page.getByRole('dialog')).toBeHidden();
 
-  // Back in the public network: donating as before, with none of the private network's data.
-  await founder.page.getByRole('button', { name: 'Leave for the public network' }).click();
-  await founder.page.getByRole('dialog').getByRole('button', { name: 'Leave' }).click();
-  await expect(founder.page.getByRole('heading', { level: 1 })).toContainText(
-    'in the public network',
-  );
-  await founder.page.evaluate(() => globalThis.lull.ready);
-  await waitForMembers(founder.page, 3);
-  expect(await founder.page.evaluate(() => globalThis.lull.metrics().resources.consent)).toBe(true);
-  expect(await founder.page.evaluate(() => globalThis.lull.jobs().length)).toBe(0);
-  expect(await peersOn(page)).not.toContain(await selfOn(founder.page));
+    // Back in the public network: donating as before, with none of the private network's data.
+    await founder.page.getByRole('button', { name: 'Leave for the public network' }).click();
+    await founder.page.getByRole('dialog').getByRole('button', { name: 'Leave' }).click();
+    await expect(founder.page.getByRole('heading', { level: 1 })).toContainText(
+      'in the public network',
+    );
+    await founder.page.evaluate(() => globalThis.lull.ready);
+    await waitForMembers(founder.page, 3);
+    expect(await founder.page.evaluate(() => globalThis.lull.metrics().resources.consent)).toBe(
+      true,
+    );
+    expect(await founder.page.evaluate(() => globalThis.lull.jobs().length)).toBe(0);
+    expect(await peersOn(page)).not.toContain(await selfOn(founder.page));
 
-  // Someone who has used the public network is warned, and may decline. This link is an old one.
-  await another.page.goto(link.replace(/&from=.*/, ''));
-  await expect(another.page.getByRole('dialog')).toContainText('leaves the public network');
-  await another.page.getByRole('button', { name: 'No, thanks' }).click();
-  await expect(another.page.getByRole('navigation')).toBeVisible();
-  await expect(another.page.getByText('private:')).toBeHidden();
+    // Someone who has used the public network is warned, and may decline. This link is an old one.
+    await another.page.goto(link.replace(/&from=.*/, ''));
+    await expect(another.page.getByRole('dialog')).toContainText('leaves the public network');
+    await another.page.getByRole('button', { name: 'No, thanks' }).click();
+    await expect(another.page.getByRole('navigation')).toBeVisible();
+    await expect(another.page.getByText('private:')).toBeHidden();
 
-  await outside.page.goto(toJob);
-  await expect(outside.page.getByRole('dialog')).toContainText('Counting primes');
-  await outside.page.getByRole('button', { name: 'Accept and donate while I work' }).click();
-  await expect(outside.page.getByRole('heading', { level: 1, name: 'Ours' })).toBeVisible();
-  await expect
-    .poll(() =>
-      outside.page.evaluate(() =>
-        globalThis.lull.ready.then(() => globalThis.lull.metrics().resources),
-      ),
-    )
-    .toMatchObject({ donating: true, limits: { coresInUse: 1, onBattery: true } });
-});
+    await outside.page.goto(toJob);
+    await expect(outside.page.getByRole('dialog')).toContainText('Counting primes');
+    await outside.page.getByRole('button', { name: 'Accept and donate while I work' }).click();
+    await expect(outside.page.getByRole('heading', { level: 1, name: 'Ours' })).toBeVisible();
+    await expect
+      .poll(() =>
+        outside.page.evaluate(() =>
+          globalThis.lull.ready.then(() => globalThis.lull.metrics().resources),
+        ),
+      )
+      .toMatchObject({ donating: true, limits: { coresInUse: 1, onBattery: true } });
+  },
+);
 
 test('an identity is exported to a file and imported; an invalid file or phrase is rejected', async ({
   cluster,

@@ -69,25 +69,27 @@ test('tabs and the command line behind port-preserving NATs connect through STUN
   await computesForCommandLine(shell, withoutBrowser);
 });
 
-test('tabs and the command line behind symmetric NATs connect only through TURN, and the page reports a missing TURN server', async ({
-  shell,
-}) => {
-  setRouters('strict');
-  await homes.serve('stun');
-  const pages = await tabs();
-  for (const page of pages) {
-    await expect(
-      page.getByRole('status').filter({ hasText: 'One more tab is here' }),
-    ).toContainText('or with a TURN server', {
-      timeout: 80_000,
-    });
-    await expect(page.getByRole('heading', { level: 1 })).toContainText('can be reached');
-  }
-  await homes.serve('turn');
-  await Promise.all(pages.map((page) => page.reload()));
-  await computesFor(...pages, 'through a TURN server');
-  await computesForCommandLine(shell, withoutBrowser);
-});
+test(
+  'tabs and the command line behind symmetric NATs connect only through TURN, and the page reports a missing TURN server',
+  { tag: '@soak-only' },
+  async ({ shell }) => {
+    setRouters('strict');
+    await homes.serve('stun');
+    const pages = await tabs();
+    for (const page of pages) {
+      await expect(
+        page.getByRole('status').filter({ hasText: 'One more tab is here' }),
+      ).toContainText('or with a TURN server', {
+        timeout: 80_000,
+      });
+      await expect(page.getByRole('heading', { level: 1 })).toContainText('can be reached');
+    }
+    await homes.serve('turn');
+    await Promise.all(pages.map((page) => page.reload()));
+    await computesFor(...pages, 'through a TURN server');
+    await computesForCommandLine(shell, withoutBrowser);
+  },
+);
 
 test(
   'with UDP blocked, tabs and the command line connect through TURN over TCP',

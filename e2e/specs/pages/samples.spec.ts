@@ -158,7 +158,7 @@ const pictureChecks: Readonly<Record<string, (page: Page) => Promise<void>>> = {
 };
 
 /** These compute for long. Unit tests check their results, and the others draw the same way. */
-const longSamples = ['fractal', 'sweep', 'penguins'];
+const longSamples = ['fractal', 'sweep', 'penguins', 'patterns'];
 /** job-lifecycle.spec.ts submits the word count too. */
 const soakOnly = [...longSamples, 'word-count'];
 

@@ -216,47 +216,55 @@ const sumsWithHotPages = [
   'PRAGMA integrity_check',
 ];
 
-test('SQLite resumes from a merged checkpoint after its donor is killed', async ({ cluster }) => {
-  const [{ page }, donor] = await Promise.all([cluster.join(), cluster.join()]);
-  const job = await submit(page, await preparedProgram('sqlite3'), sumsWithHotPages);
-  await goTo(page, `/jobs/${job}`);
-  await donate(donor.page);
-  const card = page.getByRole('region', { name: 'Long items' });
-  await expect(card).toContainText('Its checkpoints were merged', { timeout: 120_000 });
-  await donor.profile.kill();
-  await donate(page);
-  await expectResumed(page, job, 'sqlite3', sumsWithHotPages);
-});
-
-test('SQLite is moved from Chromium to Firefox on the job page', async ({ cluster }) => {
-  const meter: Layer = { kind: 'meter' };
-  const [{ page }, firefox] = await Promise.all([cluster.join(), startFirefox()]);
-  try {
-    const inFirefox = await firefox.browser.newPage();
-    await inFirefox.goto(cluster.server.url);
-    await waitForMembers(page, 2);
-    const job = await submit(page, await preparedProgram('sqlite3'), sums, [meter]);
+test(
+  'SQLite resumes from a merged checkpoint after its donor is killed',
+  { tag: '@soak-only' },
+  async ({ cluster }) => {
+    const [{ page }, donor] = await Promise.all([cluster.join(), cluster.join()]);
+    const job = await submit(page, await preparedProgram('sqlite3'), sumsWithHotPages);
     await goTo(page, `/jobs/${job}`);
-    await works(page, 0);
-    await inFirefox.evaluate(() =>
-      globalThis.lull.donate(true, { cores: 1, idleAfterSeconds: 0, whenBusy: 'ignore' }),
-    );
+    await donate(donor.page);
     const card = page.getByRole('region', { name: 'Long items' });
-    await expect(card).toContainText('of work would be lost', { timeout: 60_000 });
-    await card.getByRole('button', { name: 'Move item 0' }).click();
-    await expect(card).toContainText(
-      `Now with ${await inFirefox.evaluate(() => globalThis.lull.self.name)}`,
-      { timeout: 60_000 },
-    );
-    await expectResumed(page, job, 'sqlite3', sums, [meter]);
-    await page.getByText('printed output of the items').click();
-    await expect(page.getByRole('list', { name: 'Log lines' })).toContainText(
-      /\/dev\/stdout: \d+ bytes written/,
-    );
-  } finally {
-    await firefox.close();
-  }
-});
+    await expect(card).toContainText('Its checkpoints were merged', { timeout: 120_000 });
+    await donor.profile.kill();
+    await donate(page);
+    await expectResumed(page, job, 'sqlite3', sumsWithHotPages);
+  },
+);
+
+test(
+  'SQLite is moved from Chromium to Firefox on the job page',
+  { tag: '@soak-only' },
+  async ({ cluster }) => {
+    const meter: Layer = { kind: 'meter' };
+    const [{ page }, firefox] = await Promise.all([cluster.join(), startFirefox()]);
+    try {
+      const inFirefox = await firefox.browser.newPage();
+      await inFirefox.goto(cluster.server.url);
+      await waitForMembers(page, 2);
+      const job = await submit(page, await preparedProgram('sqlite3'), sums, [meter]);
+      await goTo(page, `/jobs/${job}`);
+      await works(page, 0);
+      await inFirefox.evaluate(() =>
+        globalThis.lull.donate(true, { cores: 1, idleAfterSeconds: 0, whenBusy: 'ignore' }),
+      );
+      const card = page.getByRole('region', { name: 'Long items' });
+      await expect(card).toContainText('of work would be lost', { timeout: 60_000 });
+      await card.getByRole('button', { name: 'Move item 0' }).click();
+      await expect(card).toContainText(
+        `Now with ${await inFirefox.evaluate(() => globalThis.lull.self.name)}`,
+        { timeout: 60_000 },
+      );
+      await expectResumed(page, job, 'sqlite3', sums, [meter]);
+      await page.getByText('printed output of the items').click();
+      await expect(page.getByRole('list', { name: 'Log lines' })).toContainText(
+        /\/dev\/stdout: \d+ bytes written/,
+      );
+    } finally {
+      await firefox.close();
+    }
+  },
+);
 
 test(
   'a prepared interpreter resumes elsewhere in a script that knows nothing of checkpoints',

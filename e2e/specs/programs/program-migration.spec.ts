@@ -34,7 +34,8 @@ for (const [name, command, output, tag] of [
       ['threads', rewrite(twoThreads())],
     ]);
     for (const program of ['sqlite3', 'fasttree'] as const)
-      files.set(program, await readFile(await preparedProgram(program)));
+      if (command.includes(program))
+        files.set(program, await readFile(await preparedProgram(program)));
     const [site, chromium, firefox] = await Promise.all([
       serveMachine(files),
       Profile.open({ browser: 'shared' }),

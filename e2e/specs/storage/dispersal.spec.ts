@@ -12,7 +12,6 @@ import {
 } from '../../harness/cluster.ts';
 import { digestOf, noise, putNoise } from '../../harness/objects.ts';
 import { donate, waitForMembers } from '../../harness/profile.ts';
-import { sized } from '../../harness/soak-size.ts';
 import {
   readStoreContents,
   heldPerSegment,
@@ -57,7 +56,7 @@ const waitForHolders = (peers: readonly Peer[], object: string, count: number) =
 
 test(
   'a file survives the loss of four of nine tabs and then two more, and is repaired automatically',
-  { tag: '@soak' },
+  { tag: '@soak-only' },
   async ({ cluster }) => {
     const peers = await Promise.all(
       Array.from({ length: 9 }, () => cluster.join('/', { headless: true })),
@@ -66,7 +65,7 @@ test(
     const reader = peers[8]!;
     await Promise.all(peers.slice(0, 8).map(({ page }) => donate(page)));
     await Promise.all(peers.map(({ page }) => waitForMembers(page, 9, 40_000)));
-    const size = sized({ ci: 4, soak: 20 }) * MiB;
+    const size = 20 * MiB;
     const expected = { size, sha256: createHash('sha256').update(noise(size)).digest('hex') };
 
     const putAt = performance.now();

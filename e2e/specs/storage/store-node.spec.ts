@@ -105,49 +105,51 @@ test("a store keeps another group's job, file and results through SIGKILL and a 
   }
 });
 
-test('a store node reports refused results, which return with their donor or are recomputed on request', async ({
-  shell,
-}) => {
-  let port = 0;
-  const start = (quota: string) =>
-    lull('start', '--store', '--port', String(port), '--quota', quota);
-  const small = start('1');
-  port = portIn(await small.says(listening))!;
-  shell.env['LULL_URL'] = `http://localhost:${port}`;
-  await small.says(joined);
-  await shell.write({
-    'large.mjs': "export default (n) => (n === 0 ? 'x' : String(n).repeat(1_000_000));",
-  });
-  // Otherwise the full store would evict the job once it has been read.
-  const kept = ['--expires', new Date(Date.now() + 86_400_000).toISOString()];
-  const id = (
-    await shell.run(cli('map', 'large.mjs', '--range', '0..3', '--detach', ...kept))
-  ).stdout.trim();
-  const expected = ['x', '1'.repeat(1_000_000), '2'.repeat(1_000_000)]
-    .map((text) => `"${text}"\n`)
-    .join('');
-  const donor = shell.start(cli('donors', '1'));
-  expect((await shell.run(cli('results', id))).stdout === expected).toBe(true);
-  await small.says(/has refused data/);
-  donor.child.kill();
-  const [, exitCode] = await Promise.all([donor.ended, small.end('SIGTERM')]);
-  expect(exitCode).toBe(0);
+test(
+  'a store node reports refused results, which return with their donor or are recomputed on request',
+  { tag: '@soak-only' },
+  async ({ shell }) => {
+    let port = 0;
+    const start = (quota: string) =>
+      lull('start', '--store', '--port', String(port), '--quota', quota);
+    const small = start('1');
+    port = portIn(await small.says(listening))!;
+    shell.env['LULL_URL'] = `http://localhost:${port}`;
+    await small.says(joined);
+    await shell.write({
+      'large.mjs': "export default (n) => (n === 0 ? 'x' : String(n).repeat(1_000_000));",
+    });
+    // Otherwise the full store would evict the job once it has been read.
+    const kept = ['--expires', new Date(Date.now() + 86_400_000).toISOString()];
+    const id = (
+      await shell.run(cli('map', 'large.mjs', '--range', '0..3', '--detach', ...kept))
+    ).stdout.trim();
+    const expected = ['x', '1'.repeat(1_000_000), '2'.repeat(1_000_000)]
+      .map((text) => `"${text}"\n`)
+      .join('');
+    const donor = shell.start(cli('donors', '1'));
+    expect((await shell.run(cli('results', id))).stdout === expected).toBe(true);
+    await small.says(/has refused data/);
+    donor.child.kill();
+    const [, exitCode] = await Promise.all([donor.ended, small.end('SIGTERM')]);
+    expect(exitCode).toBe(0);
 
-  const restarted = start('1');
-  await restarted.says(joined);
-  const returned = shell.start(cli('donors', '1', '--jobs', 'followed'));
-  expect((await shell.run(cli('results', id))).stdout === expected).toBe(true);
-  returned.child.kill();
-  await Promise.all([returned.ended, restarted.end('SIGTERM')]);
-  expect(returned.output.stdout.split('\n')[0]).toBe(donor.output.stdout.split('\n')[0]);
+    const restarted = start('1');
+    await restarted.says(joined);
+    const returned = shell.start(cli('donors', '1', '--jobs', 'followed'));
+    expect((await shell.run(cli('results', id))).stdout === expected).toBe(true);
+    returned.child.kill();
+    await Promise.all([returned.ended, restarted.end('SIGTERM')]);
+    expect(returned.output.stdout.split('\n')[0]).toBe(donor.output.stdout.split('\n')[0]);
 
-  await start('64').says(/keeps up to 64 MiB/);
-  const reading = shell.start(cli('results', id));
-  await reading.prints(`lull retry ${id} --unreadable`);
-  expect((await shell.run(cli('retry', id, '--unreadable'))).stderr).toMatch(
-    /queued for retry: [23]\./,
-  );
-  // The same profile again, without the limit of its last run.
-  shell.start(cli('donors', '1'));
-  expect((await reading.ended).stdout === expected).toBe(true);
-});
+    await start('64').says(/keeps up to 64 MiB/);
+    const reading = shell.start(cli('results', id));
+    await reading.prints(`lull retry ${id} --unreadable`);
+    expect((await shell.run(cli('retry', id, '--unreadable'))).stderr).toMatch(
+      /queued for retry: [23]\./,
+    );
+    // The same profile again, without the limit of its last run.
+    shell.start(cli('donors', '1'));
+    expect((await reading.ended).stdout === expected).toBe(true);
+  },
+);

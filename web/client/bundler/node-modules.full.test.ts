@@ -1,6 +1,7 @@
 // Compares every export of the shims for Node's modules with the Node that runs the test.
 import { createRequire } from 'node:module';
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
+import { sized } from '../../../e2e/harness/soak-size.ts';
 import { nodeModules } from './polyfills.ts';
 import { refusalsOf } from './shims/node/refusals.ts';
 import { bundleProject, runInNode } from './testing/bundle-project.ts';
@@ -22,7 +23,10 @@ test.each(names)('every export of %s is compared with Node, or refused', (name) 
   expect(Object.keys(inNode(name)).filter((key) => isPublic(key) && !known.has(key))).toEqual([]);
 });
 
-describe.each(engines)('on $name', (engine) => {
+// Both engines bundle the same shims, and polyfills.test.ts runs some of them on each.
+const comparedEngines = sized({ ci: engines.slice(0, 1), soak: engines });
+
+describe.each(comparedEngines)('on $name', (engine) => {
   const bundle = bundleProject.bind(undefined, engine);
 
   test("every supported export gives Node's answers", async () => {
@@ -51,10 +55,7 @@ describe.each(engines)('on $name', (engine) => {
   });
 });
 
-// A page has no variables or arguments, and refusals do not depend on the engine.
-const soakedEngines = engines.filter(({ name }) => name === 'rolldown' || process.env['SOAK']);
-
-describe.each(soakedEngines)('on $name', (engine) => {
+describe.each(comparedEngines)('on $name', (engine) => {
   const bundle = bundleProject.bind(undefined, engine);
 
   test('every refused export fails by its name', async () => {

@@ -1,5 +1,6 @@
 import { fireEvent } from '@testing-library/dom';
 import { expect, test } from 'vitest';
+import { soakTest } from '../../../e2e/harness/soak-test.ts';
 import { jobId } from '../../kernel/lib/ids.ts';
 import { FakeOperatorClient, signedList } from '../../kernel/testing/fake-operator.ts';
 import { scriptedSandbox } from '../../kernel/testing/scripted-sandbox.ts';
@@ -154,24 +155,27 @@ test('an open job accepts input on its page, and finishes when it is closed ther
   expect(await net.settle(job.inputs(0, 5))).toEqual(['a', 'b', 'c', 'd', 'e']);
 });
 
-test("an audit is pending until the submitter's machine computes, and keeps its findings", async () => {
-  const net = await openGroup('audit', {
-    size: 3,
-    script: (index, tab) =>
-      index === 7
-        ? { ms: 200, error: 'Bad input.' }
-        : { ms: 200, value: tab === 'tab 2' ? -1 : index },
-  });
-  const submitter = net.tabs[0]!;
-  const job = await net.map(100, { redundancy: 'audited', wrongMax: 0.1 });
-  const page = openPage(net, submitter, `/jobs/${job.id}`);
-  await page.part('region', 'Audit').shows('Pending: 100');
-  await page.part('region', 'Progress').shows('the job ends only once you are back');
-  await page.click('Compute it here');
-  await page.part('region', 'Audit').shows('Passed: 99 results');
-  await page.part('region', 'Audit').shows('Recomputed: 81 items');
-  await page.part('region', 'Audit').shows('different results, from');
-});
+soakTest(
+  "an audit is pending until the submitter's machine computes, and keeps its findings",
+  async () => {
+    const net = await openGroup('audit', {
+      size: 3,
+      script: (index, tab) =>
+        index === 7
+          ? { ms: 200, error: 'Bad input.' }
+          : { ms: 200, value: tab === 'tab 2' ? -1 : index },
+    });
+    const submitter = net.tabs[0]!;
+    const job = await net.map(100, { redundancy: 'audited', wrongMax: 0.1 });
+    const page = openPage(net, submitter, `/jobs/${job.id}`);
+    await page.part('region', 'Audit').shows('Pending: 100');
+    await page.part('region', 'Progress').shows('the job ends only once you are back');
+    await page.click('Compute it here');
+    await page.part('region', 'Audit').shows('Passed: 99 results');
+    await page.part('region', 'Audit').shows('Recomputed: 81 items');
+    await page.part('region', 'Audit').shows('different results, from');
+  },
+);
 
 test('a slow donor is named', async () => {
   const net = await openGroup('slow', {

@@ -1,6 +1,7 @@
 // Erasure-coded objects in a group of full kernels: tabs die, leave and return, and nothing is lost
 // while k of n slices remain.
 import { afterEach, describe, expect, it } from 'vitest';
+import { soakTest } from '../../../e2e/harness/soak-test.ts';
 import {
   recodeUpAfterMs,
   repairBurstBytes,
@@ -53,7 +54,7 @@ describe('a large object', () => {
     console.info(`five slices again after ${took} ms`);
   });
 
-  it('survives while the group shrinks to one tab and grows again', async () => {
+  soakTest('survives while the group shrinks to one tab and grows again', async () => {
     world = new StorageGroup('one by one');
     const [ann] = await world.start(...nine);
     const bytes = bytesOf(300_000);

@@ -100,6 +100,7 @@ def test_the_scripts_seeds_give_the_numbers_of_donors(open_gateway, script, caps
     assert taken(notices) >= 2, notices
 
 
+@pytest.mark.soak_only
 def test_options_for_printing_reach_donors(scientific_gateway, script, capsys):
     main = script("""
         import sys, numpy, pandas
@@ -230,6 +231,7 @@ def test_donors_help_with_a_loop_like_scikit_learns(open_gateway, script, capsys
     assert [fit["score"] for fit in fits] == [*range(6)] and taken(capsys.readouterr().err) >= 2
 
 
+@pytest.mark.soak_only
 def test_donors_get_the_arrays_that_loky_maps_unless_calls_can_write_there(
     scientific_gateway, script
 ):

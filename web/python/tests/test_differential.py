@@ -56,6 +56,7 @@ def test_checkpoints(network, seed):
 
 
 @fewer_seeds
+@pytest.mark.soak_only
 def test_checkpoints_with_numpy_and_pandas(scientific, seed):
     values = scientific_values(seed)
     assert_same(lull.map(save_and_restore, values)[1:], values[:-1])

@@ -528,6 +528,7 @@ LIBRARIES = {
 
 @pytest.mark.filterwarnings("ignore")
 @pytest.mark.parametrize("name", LIBRARIES)
+@pytest.mark.soak_only
 def test_a_real_library_as_the_users_own_module(network, script, name):
     source = pathlib.Path(ast.__file__).with_name(f"{name}.py").read_text()
     main = script(f"import m\ndef fn(x): return {LIBRARIES[name]}", {"m.py": source})

@@ -12,7 +12,7 @@ from generate_programs import FILES, ITEMS, generate_program
 
 HERE = pathlib.Path(__file__).parent
 FIRST_SEED = int(os.environ.get("SEED", 0))
-SEEDS = range(FIRST_SEED, FIRST_SEED + (120 if "SOAK" in os.environ else 3))
+SEEDS = range(FIRST_SEED, FIRST_SEED + (120 if "SOAK" in os.environ else 2))
 EAGER_LAUNCHER = [HERE / "eager_donors.py", str(ITEMS), "--outputs", "out", "main.py"]
 EAGER_IMPORT = f"import lull, eager_donors; eager_donors.ask_eagerly(setattr, {ITEMS})"
 

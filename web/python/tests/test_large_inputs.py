@@ -23,6 +23,7 @@ def double(path):
 """
 
 
+@pytest.mark.soak_only
 def test_files_may_be_as_large_as_the_memory_allows(script: Callable[..., ModuleType]) -> None:
     digest = script(SCRIPT).digest
     paths = [pathlib.Path(name) for name in ("small", "large", "medium")]

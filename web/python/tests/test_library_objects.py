@@ -37,6 +37,7 @@ def assert_results_return(names):
         assert_close(read(value), read(make()), name)
 
 
+@pytest.mark.soak_only
 def test_a_captured_tree_finds_the_same_neighbours_and_a_spline_returns(scientific):
     tree, (make, read) = spatial.KDTree(GRID), RESULTS["CubicSpline"]
     [(found, spline)] = lull.map(lambda at: (tree.query(at, 2), make()), [GRID + 0.5])

@@ -15,7 +15,7 @@ from past_clients import COMMITS, client_of
 SCRIPT = pathlib.Path(__file__).parent / "scripts/changing_inputs.py"
 INPUTS = ("argument", "database", "environment", "function", "loaded file", "variable")
 FIRST_SEED = int(os.environ.get("SEED", 0))
-SEEDS, RUNS = (40, 8) if os.environ.get("SOAK") else (2, 3)
+SEEDS, RUNS = (40, 8) if os.environ.get("SOAK") else (1, 3)
 
 
 def run(folder, client, settings):

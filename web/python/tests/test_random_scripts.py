@@ -49,7 +49,7 @@ def run(folder, *arguments):
 
 
 @pytest.mark.parametrize(
-    "seed", range(FIRST_SEED, FIRST_SEED + (40 if os.environ.get("SOAK") else 2))
+    "seed", range(FIRST_SEED, FIRST_SEED + (40 if os.environ.get("SOAK") else 1))
 )
 def test_a_disturbed_script_ends_as_a_loop_does(open_gateway, tmp_path, seed):
     mode = "local" if seed % 2 else "lull"

@@ -1,5 +1,6 @@
 // The traffic of an idle group, which a donor's connection carries all day.
 import { expect, it } from 'vitest';
+import { soakTest } from '../../../e2e/harness/soak-test.ts';
 import { submitScaleJob } from './workload.ts';
 import { scalePlanOf, type ScaleOptions, plainJob } from './plan.ts';
 import { ScaleWorld } from './world.ts';
@@ -49,7 +50,7 @@ it('a member of an idle group of twenty sends at most 100 bytes and one message 
   expect(bytes).toBeLessThan(100);
 });
 
-it('eighty ended jobs add little idle traffic', async () => {
+soakTest('eighty ended jobs add little idle traffic', async () => {
   const plans = Array.from({ length: 80 }, (_, number) => ({
     ...plainJob,
     atMs: 0,

@@ -1,6 +1,7 @@
 // Short versions of `npm run sim -- --peers 10000 --groups 500`.
 import { pathToFileURL } from 'node:url';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { soakTest } from '../../../e2e/harness/soak-test.ts';
 import { bundleSimulator, type SimulatorBundle } from '../bundle.ts';
 import { runThreaded } from './command.ts';
 import type { ScaleOptions } from './plan.ts';
@@ -56,7 +57,7 @@ describe('in two threads', () => {
     expect(second.hash).toBe(first.hash);
   });
 
-  it(
+  soakTest(
     `${size.peers} tabs converge in more groups than one group has neighbours`,
     async () => {
       const result = await shared({ seed: 'many', ...size });

@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest';
+import { soakTest } from '../../../e2e/harness/soak-test.ts';
 import { sized } from '../../../e2e/harness/soak-size.ts';
 import { simulateScaling } from './full-simulation.ts';
 import { modelScaling } from './group-model.ts';
@@ -27,11 +28,14 @@ test.each([
   },
 );
 
-test('the model is no faster than whole kernels, within 2 %, and at most 10 % slower', async () => {
-  const donors = sized({ ci: 7, soak: 15 });
-  const scenario = { ...base, donors, groupSize: 4, itemSeconds: 1, idealSeconds: 120 };
-  const [simulated, modelled] = [await simulateScaling(scenario), await modelScaling(scenario)];
-  expect(modelled.seconds / simulated.seconds).toBeGreaterThan(0.98);
-  expect(modelled.seconds / simulated.seconds).toBeLessThan(1.1);
-  expect(simulated.rampUpSeconds).toBeLessThan(15);
-});
+soakTest(
+  'the model is no faster than whole kernels, within 2 %, and at most 10 % slower',
+  async () => {
+    const donors = 15;
+    const scenario = { ...base, donors, groupSize: 4, itemSeconds: 1, idealSeconds: 120 };
+    const [simulated, modelled] = [await simulateScaling(scenario), await modelScaling(scenario)];
+    expect(modelled.seconds / simulated.seconds).toBeGreaterThan(0.98);
+    expect(modelled.seconds / simulated.seconds).toBeLessThan(1.1);
+    expect(simulated.rampUpSeconds).toBeLessThan(15);
+  },
+);

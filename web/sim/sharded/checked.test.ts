@@ -1,6 +1,7 @@
 // A few seeds that cover the kinds of checked jobs and of outages. `npm run soak -- checked` runs
 // many more.
 import { expect, test } from 'vitest';
+import { soakTest } from '../../../e2e/harness/soak-test.ts';
 import { checkedPlanOf } from './checked-plan.ts';
 import { runSharded } from './run.ts';
 
@@ -14,6 +15,6 @@ test.each([
   expect(covered).toEqual(expect.arrayContaining(expected));
 });
 
-test('statements agree when only one of a shard’s two bundles has a vote', async () => {
+soakTest('statements agree when only one of a shard’s two bundles has a vote', async () => {
   expect((await runSharded('19', {}, checkedPlanOf('19'))).violations).toEqual([]);
 });

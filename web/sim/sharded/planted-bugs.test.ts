@@ -1,5 +1,6 @@
 // Bugs planted in sharding, which the checks must catch.
 import { afterEach, expect, test, vi } from 'vitest';
+import { soakTest } from '../../../e2e/harness/soak-test.ts';
 import { eventId } from '../../kernel/lib/ids.ts';
 import type { DecidedSpan } from '../../kernel/protocol/contracts/ledger.ts';
 import * as jobManifest from '../../kernel/protocol/jobs/job-manifest.ts';
@@ -89,7 +90,7 @@ test('an item fails as disputed although a tie-breaker is there', async () => {
   expect(await violated({ ...plan, tabs: plan.tabs.slice(0, 4), liar: 1 }, plant)).toContain('S1');
 });
 
-test('a delivery is recorded under the wrong lease', async () => {
+soakTest('a delivery is recorded under the wrong lease', async () => {
   const lease = eventId('1'.repeat(64));
   const plant = patchHandler(
     'shards',
@@ -106,7 +107,7 @@ test('the leases of a lost group never expire', async () => {
   expect(await violated(plans.groupLost)).toContain('L');
 });
 
-test('shards are never closed', async () => {
+soakTest('shards are never closed', async () => {
   vi.spyOn(LocalShards.prototype, 'sweep').mockReturnValue();
   const isOpen = ({ open }: Shard) => open.length > 0;
   const plant = patchHandler(

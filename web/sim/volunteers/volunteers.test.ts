@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest';
+import { soakTest } from '../../../e2e/harness/soak-test.ts';
 import { sized } from '../../../e2e/harness/soak-size.ts';
 import { centralQueueMs } from './central-queue.ts';
 import { donatedMs, drawVisits, type Visit } from './population.ts';
@@ -39,7 +40,7 @@ test('on volunteers in three groups, a job takes less than twice as long as with
   expect(run.account.useful / run.donatedMs).toBeCloseTo(run.efficiency, 3);
 });
 
-test.each(sized({ ci: [4], soak: [24, 4] }))(
+test.each(sized({ ci: [], soak: [24, 4] }))(
   'no odd donor costs an item, in groups of %i',
   async (groupSize) => {
     const odd = ['fails', 'stuck', 'garbage', 'slow', 'slow-to-load', 'no-engine'] as const;
@@ -47,7 +48,7 @@ test.each(sized({ ci: [4], soak: [24, 4] }))(
   },
 );
 
-test('a donor that answers wrongly at once gets little more than its share', async () => {
+soakTest('a donor that answers wrongly at once gets little more than its share', async () => {
   const { wrong, items } = await simulateVolunteers({ ...small, odd: ['wrong'] });
   expect(wrong).toBeGreaterThan(0);
   expect(wrong / items).toBeLessThan(0.3);

@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest';
+import { soakTest } from '../../../e2e/harness/soak-test.ts';
 import { blocksContract } from '../../kernel/protocol/contracts/blocks.ts';
 import { ledgerContract } from '../../kernel/protocol/contracts/ledger.ts';
 import { serviceCatalogue } from '../../kernel/service-catalogue.ts';
@@ -35,7 +36,7 @@ test.each(plans)(
   },
 );
 
-test('S18 catches a job that makes room although nobody has received its results', async () => {
+soakTest('S18 catches a job that makes room although nobody has received its results', async () => {
   const services = new Map(serviceCatalogue).set('usage', (context) => {
     const seen = new Set<string>();
     context.watch(ledgerContract, 'jobs', ({ jobs }) => {

@@ -1,6 +1,7 @@
 // Apps outlive the tabs that keep them: full kernels on a virtual clock, whose stores survive a
 // crash.
 import { expect, test } from 'vitest';
+import { soakTest } from '../../../../e2e/harness/soak-test.ts';
 import type { PeerId } from '../../../kernel/lib/ids.ts';
 import { failure, unwrap } from '../../../kernel/lib/outcome.ts';
 import type { Storage } from '../../../kernel/platform.ts';
@@ -48,16 +49,19 @@ test('any majority wakes the app without its owner, even if the tabs were closed
   expect(await done((await start(last!.name)).lull.app(app.id).call(31))).toBe(31);
 });
 
-test('in a large group, the members wake the app without the holders of its snapshot slices', async () => {
-  const world = await hostTestApp(7);
-  const { app, done, clock, start } = world;
-  for (const n of upTo(12)) await done(app.call(String(n).repeat(60_000)));
-  await clock.advance(300_000);
-  const keepers = keepersOf(world);
-  await closeAll(world);
-  await start(keepers[1]!.name);
-  expect(await done((await start(keepers[2]!.name)).lull.app(app.id).call('size'))).toBe(12);
-});
+soakTest(
+  'in a large group, the members wake the app without the holders of its snapshot slices',
+  async () => {
+    const world = await hostTestApp(7);
+    const { app, done, clock, start } = world;
+    for (const n of upTo(12)) await done(app.call(String(n).repeat(60_000)));
+    await clock.advance(300_000);
+    const keepers = keepersOf(world);
+    await closeAll(world);
+    await start(keepers[1]!.name);
+    expect(await done((await start(keepers[2]!.name)).lull.app(app.id).call('size'))).toBe(12);
+  },
+);
 
 test('members that come back into different groups find each other', async () => {
   const world = await hostTestApp(3, {}, 'first', 4);

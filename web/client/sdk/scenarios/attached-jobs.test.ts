@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest';
+import { sized } from '../../../../e2e/harness/soak-size.ts';
 import { TabClock } from '../../../kernel/testing/tab-clock.ts';
 import { lullOf } from '../testing/lull-of.ts';
 import { TestNetwork, tripled, tripleIn } from '../testing/test-network.ts';
@@ -14,7 +15,7 @@ async function expectNoRuns(net: TestNetwork, forMs = 60_000) {
 
 test.each([
   { groups: 1, itemMs: 500_000 },
-  { groups: 3, itemMs: 20_000 },
+  { groups: sized({ ci: 2, soak: 3 }), itemMs: 20_000 },
 ])(
   'donors in $groups group(s) drop the calls of $itemMs ms of a program that was killed',
   async ({ groups, itemMs }) => {

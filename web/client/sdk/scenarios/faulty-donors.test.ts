@@ -26,11 +26,19 @@ async function addDonors(net: TestNetwork, count: number, options: StartOptions)
   await net.clock.advance(5_000);
 }
 
-test.each([
-  [sized({ ci: 3, soak: 6 }), 1],
-  [1, 1],
-  [4, 3],
-])('beside %i healthy donors, %i that fail at once cost no item', async (healthy, faulty) => {
+test.each(
+  sized({
+    ci: [
+      [3, 1],
+      [1, 1],
+    ],
+    soak: [
+      [6, 1],
+      [1, 1],
+      [4, 3],
+    ],
+  }),
+)('beside %i healthy donors, %i that fail at once cost no item', async (healthy, faulty) => {
   const net = await groupOf('fails', healthy);
   await addDonors(net, faulty, { script: () => failing });
   const items = 4 * healthy;
@@ -46,21 +54,24 @@ test('donors that fail at once cost no item if they arrive one after the other',
 
 test.each([
   ['before its first result', 24, 8_000, 900_000],
-  ['after its first result', 24, 15_000, 900_000],
+  ...sized({ ci: [], soak: [['after its first result', 24, 15_000, 900_000] as const] }),
   ['in another group', 2, 30_000, 200_000],
-])('no item fails while the only healthy donor is paused %s', async (_, size, atMs, pauseMs) => {
-  const net = await TestNetwork.open('paused', { groups: 0, size, script: tripleIn(10_000) });
-  await net.join('submitter', false);
-  const healthy = await net.join('healthy', true);
-  await addDonors(net, 1, { script: () => failing });
-  const values = (await net.map(8)).values();
-  await net.clock.advance(atMs);
-  await net.setLimits([healthy], { uploadMiBPerDay: 0 });
-  await net.clock.advance(pauseMs);
-  expect(healthy.started.length).toBeLessThan(8);
-  await net.setLimits([healthy], { uploadMiBPerDay: 100 });
-  expect(await net.settle(values)).toEqual(tripled(8));
-});
+] as const)(
+  'no item fails while the only healthy donor is paused %s',
+  async (_, size, atMs, pauseMs) => {
+    const net = await TestNetwork.open('paused', { groups: 0, size, script: tripleIn(10_000) });
+    await net.join('submitter', false);
+    const healthy = await net.join('healthy', true);
+    await addDonors(net, 1, { script: () => failing });
+    const values = (await net.map(8)).values();
+    await net.clock.advance(atMs);
+    await net.setLimits([healthy], { uploadMiBPerDay: 0 });
+    await net.clock.advance(pauseMs);
+    expect(healthy.started.length).toBeLessThan(8);
+    await net.setLimits([healthy], { uploadMiBPerDay: 100 });
+    expect(await net.settle(values)).toEqual(tripled(8));
+  },
+);
 
 test('a new coordinator does not let a faulty group confirm its own failures', async () => {
   const net = await TestNetwork.open('handover', { groups: 0, size: 2, script: tripleIn(10_000) });
@@ -198,7 +209,7 @@ test.each([1, 3])('code that none of %i donors loads in time fails the job', asy
   expect(job.reason).toContain('The code cannot be loaded');
 });
 
-test.each([24, 3])(
+test.each(sized({ ci: [24], soak: [24, 3] }))(
   'results that cannot be decoded are computed again without their author, in groups of %i',
   async (size) => {
     const net = await TestNetwork.open('garbage', { groups: 0, size, script: tripleIn(3_000) });

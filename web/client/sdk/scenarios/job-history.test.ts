@@ -1,5 +1,6 @@
 // What becomes of finished jobs: archived, loaded on demand, deleted, or evicted by a quota.
 import { expect, test, vi } from 'vitest';
+import { soakTest } from '../../../../e2e/harness/soak-test.ts';
 import { jobId } from '../../../kernel/lib/ids.ts';
 import { unwrap } from '../../../kernel/lib/outcome.ts';
 import { blocksContract } from '../../../kernel/protocol/contracts/blocks.ts';
@@ -144,7 +145,7 @@ test('no stale tab brings a deleted job back, and its donor keeps the credit', a
   expect((await net.settle(reloaded.lull.usage())).total).toMatchObject({ calls: 2, unmetered: 0 });
 });
 
-test('donors in other groups keep their credit for a job that is deleted at once', async () => {
+soakTest('donors in other groups keep their credit for a job that is deleted at once', async () => {
   const net = await TestNetwork.open('credit', { groups: 2, size: 2 });
   const [user, , far] = net.tabs as [Tab, Tab, Tab];
   const job = await net.map(150);

@@ -1,5 +1,6 @@
 // Items and results that are larger than a segment, or than one run may collect.
 import { expect, test, vi } from 'vitest';
+import { soakTest } from '../../../../e2e/harness/soak-test.ts';
 import { SharedUplink } from '../../../kernel/testing/shared-uplink.ts';
 import { scriptedSandbox } from '../../../kernel/testing/scripted-sandbox.ts';
 import { checksumIn, checksumsOf, fileItems } from '../testing/file-items.ts';
@@ -55,7 +56,7 @@ test('a result may be larger than a message, and its download is shown', async (
   expect(checksumsOf(values)).toEqual(checksumsOf(files));
 });
 
-test('a checked part keeps its results when they exceed the limit of one run', async () => {
+soakTest('a checked part keeps its results when they exceed the limit of one run', async () => {
   const files = fileItems(3, 25 * MiB);
   const script = vi.fn<Script>((index) => ({ ms: 1, value: files[index - 100] ?? index }));
   const { net, lull } = await open('checked', script);

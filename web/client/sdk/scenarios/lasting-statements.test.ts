@@ -1,5 +1,6 @@
 // Tests statements of jobs that are gone, read by peers that never had those jobs.
 import { expect, test } from 'vitest';
+import { sized } from '../../../../e2e/harness/soak-size.ts';
 import { ledgerClient } from '../../../kernel/clients/ledger.ts';
 import { encodeWire } from '../../../kernel/lib/encoding/wire-codec.ts';
 import { jobId } from '../../../kernel/lib/ids.ts';
@@ -70,7 +71,7 @@ test.each([
   for (const donor of donors) expect(await usage(donor)).toEqual(debits);
 });
 
-test.each([1, 2])(
+test.each(sized({ ci: [1], soak: [1, 2] }))(
   "the site's store accounts for a job of %i groups that expired unseen",
   async (groups) => {
     const { net, user, donors, usage, rejoin, expire, startStore } = await openSite({
@@ -91,7 +92,7 @@ test.each([1, 2])(
   },
 );
 
-test.each([1, 2])(
+test.each(sized({ ci: [1], soak: [1, 2] }))(
   "without a store, donors' figures of such a job of %i groups are unconfirmed",
   async (groups) => {
     const { net, user, donors, usage, rejoin, expire, billing } = await openSite({ groups });
@@ -114,7 +115,7 @@ test.each([1, 2])(
   },
 );
 
-test.each([60, 100])(
+test.each(sized({ ci: [100], soak: [60, 100] }))(
   'a sharded pool that is killed after releasing %i results is counted in full',
   async (released) => {
     const { net, user, donors, usage, rejoin } = await openSite({ groups: 2 });

@@ -1,5 +1,6 @@
 // Jobs against a ledger whose limits are scaled down a thousandfold.
 import { expect, test, vi } from 'vitest';
+import { soakTest } from '../../../../e2e/harness/soak-test.ts';
 import { sized } from '../../../../e2e/harness/soak-size.ts';
 import { jobId } from '../../../kernel/lib/ids.ts';
 import { unwrap } from '../../../kernel/lib/outcome.ts';
@@ -45,7 +46,7 @@ test("a job of many times the limit of events finishes, and a donor's ledger doe
   expect(await Promise.all(donors.map(storedEvents))).toEqual([1, 1, 1, 1, 1, 1]);
 });
 
-test('a single group outlasts twice the limit of page loads', async () => {
+soakTest('a single group outlasts twice the limit of page loads', async () => {
   const net = await TestNetwork.open('reloads', { groups: 1, size: 4, script: tripleIn(1_000) });
   const job = await net.map(900);
   for (let loads = 0; loads < 2 * actorsPerJobMax; loads++) {

@@ -1,5 +1,6 @@
 // A job of long items does not keep the cores from another submitter. Full kernels.
 import { expect, test } from 'vitest';
+import { soakTest } from '../../../../e2e/harness/soak-test.ts';
 import { scriptedSandbox } from '../../../kernel/testing/scripted-sandbox.ts';
 import type { Sandbox } from '../../../kernel/platform.ts';
 import { TestNetwork, tripled } from '../testing/test-network.ts';
@@ -28,7 +29,7 @@ async function networkOf(donors: number) {
   return { net, patient, hurried, longStarts };
 }
 
-test('a submitter who has waited a minute gets half of the cores, and keeps them', async () => {
+soakTest('a submitter who has waited a minute gets half of the cores, and keeps them', async () => {
   const { net, patient, hurried, longStarts } = await networkOf(4);
   await net.map(100, { limits }, patient);
   await net.clock.advance(100_000);

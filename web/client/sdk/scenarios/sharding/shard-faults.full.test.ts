@@ -1,5 +1,6 @@
 // Sharded jobs under lost groups, partitions and forgery.
 import { expect, test } from 'vitest';
+import { soakTest } from '../../../../../e2e/harness/soak-test.ts';
 import { sized } from '../../../../../e2e/harness/soak-size.ts';
 import { eventId, jobId } from '../../../../kernel/lib/ids.ts';
 import { unwrap } from '../../../../kernel/lib/outcome.ts';
@@ -29,7 +30,7 @@ async function runningJob(net: TestNetwork, items: number, committed = 50): Prom
   return job;
 }
 
-test.each(['nobody', 'strangers'])(
+test.each(sized({ ci: ['strangers'], soak: ['nobody', 'strangers'] }))(
   'the home group is lost suddenly with its submitter, and is replaced by %s',
   async (who) => {
     const items = sized({ ci: 150, soak: 300 });
@@ -62,7 +63,7 @@ test('a file outlives a tab that has just opened a group of its own', async () =
   expect(await (await net.settle(net.tabs[0]!.lull.get(file))).text()).toBe('kept elsewhere');
 });
 
-test('a job survives the sudden loss of a group that holds shards', async () => {
+soakTest('a job survives the sudden loss of a group that holds shards', async () => {
   const items = sized({ ci: 120, soak: 200 });
   const net = await TestNetwork.open('group lost');
   const job = await runningJob(net, items);
@@ -70,7 +71,7 @@ test('a job survives the sudden loss of a group that holds shards', async () => 
   expect(await valuesAt(net, net.tabs[0]!, job)).toEqual(tripled(items));
 });
 
-test('both sides of a partition continue, and reconcile to one state', async () => {
+soakTest('both sides of a partition continue, and reconcile to one state', async () => {
   const net = await TestNetwork.open('partition');
   const job = await runningJob(net, 300);
   const [home, standby, second] = await homesOf(net.tabs[0]!, job);
@@ -95,7 +96,7 @@ test('both sides of a partition continue, and reconcile to one state', async () 
   expect((await homesOf(witnesses[1]!, job))[0]).toBe(home);
 });
 
-test('everybody closes the browser and returns, and little is computed twice', async () => {
+soakTest('everybody closes the browser and returns, and little is computed twice', async () => {
   const items = sized({ ci: 150, soak: 300 });
   const net = await TestNetwork.open('overnight');
   const job = await runningJob(net, items, items / 3);
@@ -125,7 +126,7 @@ test("the submitter's browser has all results when everybody else leaves", async
   expect(await net.settle(job.values())).toEqual(tripled(100));
 });
 
-test.each([false, true])(
+test.each(sized({ ci: [true], soak: [false, true] }))(
   'results whose two groups are lost are computed again for a waiting submitter (one was read before: %s)',
   async (wasRead) => {
     const items = sized({ ci: 70, soak: 150 });

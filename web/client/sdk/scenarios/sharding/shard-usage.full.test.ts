@@ -1,5 +1,6 @@
 // Statements, overviews and findings of a job whose donors' events are in bundles.
 import { expect, test } from 'vitest';
+import { soakTest } from '../../../../../e2e/harness/soak-test.ts';
 import { ledgerClient } from '../../../../kernel/clients/ledger.ts';
 import { unwrap } from '../../../../kernel/lib/outcome.ts';
 import { ledgerContract } from '../../../../kernel/protocol/contracts/ledger.ts';
@@ -88,7 +89,7 @@ test.each([2, 'audited'] as const)(
   },
 );
 
-test('a liar in another group is named, and earns nothing', async () => {
+soakTest('a liar in another group is named, and earns nothing', async () => {
   const script = (index: number, tab: string) => ({
     ms: 2_000,
     value: tab === 'tab 5' ? -1 : 3 * index,
@@ -107,7 +108,7 @@ test('a liar in another group is named, and earns nothing', async () => {
   expect(rows.map(({ id }) => id)).not.toContain(liar);
 });
 
-test('a slow donor is noticed by the submitter in another group', async () => {
+soakTest('a slow donor is noticed by the submitter in another group', async () => {
   const script = (index: number, tab: string) => ({
     ms: tab === 'tab 5' ? 16_000 : 3_000,
     value: index,
@@ -121,7 +122,7 @@ test('a slow donor is noticed by the submitter in another group', async () => {
   );
 });
 
-test('an ordinary donor is not blamed where only it and a fast one are on record', async () => {
+soakTest('an ordinary donor is not blamed where only it and a fast one are on record', async () => {
   const script = (index: number, tab: string) => ({
     ms: tab === 'tab 1' ? 500 : 3_000,
     value: index,

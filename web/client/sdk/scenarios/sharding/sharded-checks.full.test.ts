@@ -1,5 +1,6 @@
 // Flaky functions and audits in jobs that span several groups.
 import { expect, test } from 'vitest';
+import { soakTest } from '../../../../../e2e/harness/soak-test.ts';
 import { sized } from '../../../../../e2e/harness/soak-size.ts';
 import { seededRandom } from '../../../../kernel/testing/seeded-random.ts';
 import { TestNetwork, tripled, type Tab } from '../../testing/test-network.ts';
@@ -9,7 +10,7 @@ const groupsThatRan = (tabs: readonly Tab[]) =>
   new Set(tabs.filter(({ started }) => started.length > 0).map(({ kernel }) => kernel.self.group()))
     .size;
 
-test('a flaky function fails only its unsteady item, and nobody is accused', async () => {
+soakTest('a flaky function fails only its unsteady item, and nobody is accused', async () => {
   const items = sized({ ci: 450, soak: 900 });
   const unsteady = (7 * items) / 9;
   const dice = seededRandom('flaky');
@@ -27,7 +28,7 @@ test('a flaky function fails only its unsteady item, and nobody is accused', asy
   expect(groupsThatRan(net.tabs)).toBe(3);
 });
 
-test('a nondeterministic job ends early, though its home has no donors', async () => {
+soakTest('a nondeterministic job ends early, though its home has no donors', async () => {
   const dice = seededRandom('random');
   const net = await TestNetwork.open('random shards', {
     groups: 3,

@@ -1,5 +1,6 @@
 // A job that is spread over several groups behaves like one in a single group.
 import { expect, test } from 'vitest';
+import { soakTest } from '../../../../../e2e/harness/soak-test.ts';
 import { sized } from '../../../../../e2e/harness/soak-size.ts';
 import { chainResultOf } from '../../../../kernel/testing/scripted-sandbox.ts';
 import { TestNetwork, tripled, tripleIn } from '../../testing/test-network.ts';
@@ -119,7 +120,7 @@ test('an item continues from its checkpoint in another group', async () => {
   expect(steps).toBeLessThan(135);
 });
 
-test('two submitters share the network equally, and a small job overtakes them', async () => {
+soakTest('two submitters share the network equally, and a small job overtakes them', async () => {
   const net = await TestNetwork.open('fair');
   const [first, second] = [await net.map(5_000), await net.map(5_000, {}, net.tabs[6])];
   await net.clock.advance(sized({ ci: 120_000, soak: 240_000 }));
@@ -144,7 +145,7 @@ test("a job is not starved by another submitter's long items", async () => {
   expect(await net.settle(second.values(), 620_000)).toEqual(tripled(2));
 });
 
-test("a higher priority takes the network from its submitter's other job", async () => {
+soakTest("a higher priority takes the network from its submitter's other job", async () => {
   const net = await TestNetwork.open('priority');
   await net.map(5_000);
   const urgent = await net.map(220);

@@ -1,5 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
+import { soakTest } from '../../../../../e2e/harness/soak-test.ts';
 import type { EventId } from '../../../lib/ids.ts';
 import { itemAttemptsMax, itemAttemptsOfAnyMax } from '../../../limits.ts';
 import type { EventBody, LedgerEvent } from '../../../protocol/jobs/ledger-event.ts';
@@ -466,7 +467,7 @@ describe('the fold of a job', () => {
 
   // Quadratic cost would take minutes. The limit is far above the seconds that a busy machine
   // needs.
-  it('folds 100 000 events over a million items', () => {
+  soakTest('folds 100 000 events over a million items', () => {
     const count = 100_000;
     const fold = new JobFold(manifestOf(10 * count));
     const start = performance.now();
