@@ -2,7 +2,7 @@
 import { expect, test } from 'vitest';
 import { executorClient } from '../../../kernel/clients/executor.ts';
 import { pack } from '../../../kernel/lib/bytes/packed-list.ts';
-import { unwrap } from '../../../kernel/lib/outcome.ts';
+import { success, unwrap } from '../../../kernel/lib/outcome.ts';
 import { encodeValue } from '../../../kernel/lib/encoding/value-codec.ts';
 import { scriptedSandbox } from '../../../kernel/testing/scripted-sandbox.ts';
 import { SharedUplink } from '../../../kernel/testing/shared-uplink.ts';
@@ -47,6 +47,26 @@ test('the submitter follows the donor that is furthest, until one computes', asy
   expect(job.activity).toMatchObject({ what: 'runtime', bytesPerSecond: MiB });
   await net.eventually(() => job.progress.committed > 0);
   expect(job.reason).toBe('');
+});
+
+test('a donor asks for the runtime again only once the job has lost its sandbox', async () => {
+  const net = await TestNetwork.open('held runtime', { groups: 0, size: 2 });
+  const { lull } = await net.join('submitter', false);
+  let fetches = 0;
+  const fetchEngine = async () => success(void fetches++);
+  const sandbox = scriptedSandbox(net.clock, () => ({ ms: 1, value: 0 }));
+  await net.join('donor', true, { sandbox: { ...sandbox, fetchEngine } });
+  const job = lull.map('export default (item) => item;', [0], { open: true });
+  const fetchesAfter = async (pauseMs: number) => {
+    await net.clock.advance(pauseMs);
+    const index = await net.settle(job.append([0]));
+    await net.eventually(() => job.progress.committed > index);
+    return fetches;
+  };
+  await net.eventually(() => job.progress.committed > 0);
+  expect([await fetchesAfter(0), await fetchesAfter(0), await fetchesAfter(60_000)]).toEqual([
+    1, 1, 2,
+  ]);
 });
 
 test('a donor reports how much of the shared files it has', async () => {

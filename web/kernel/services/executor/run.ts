@@ -411,9 +411,12 @@ export class Run {
   async #download(manifest: JobManifest): Promise<void> {
     const show = (loading: Loading) => this.#showLoading(loading);
     await this.#slot.unlessStopped(this.deps.fetchAhead(manifest, show));
-    const fetching = this.deps.fetchEngine?.(manifest.runtime, (progress) =>
-      show({ what: 'runtime', ...progress }),
-    );
+    // Checking that a held engine is still on disk takes longer than a short part does.
+    const fetching = this.deps.pool.has(this.request.job)
+      ? undefined
+      : this.deps.fetchEngine?.(manifest.runtime, (progress) =>
+          show({ what: 'runtime', ...progress }),
+        );
     const engine = fetching && (await this.#slot.unlessStopped(fetching));
     this.#loading = undefined;
     if (engine?.ok === false) throw noSandboxError(engine.fault);

@@ -167,6 +167,11 @@ export class SandboxPool {
     return this.#open(key, code, handle, load && { spare, load });
   }
 
+  /** Whether the job has a sandbox here, busy or idle. */
+  has(key: JobId): boolean {
+    return [...this.#sandboxes].some((one) => one.key === key);
+  }
+
   /** The mean size of the latest results for `key`. */
   itemBytes(key: string): number | undefined {
     return this.#itemBytes.get(key);
