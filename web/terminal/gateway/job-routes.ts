@@ -2,7 +2,7 @@
 import { workbookType } from '../../data/text/table/workbook-type.ts';
 import { jobMethods } from '../../client/api/job-methods.ts';
 import { pageItemsMax } from '../../client/api/method.ts';
-import { descriptorOf } from '../../client/api/runtimes.ts';
+import { descriptorOf, type Runtime } from '../../client/api/runtimes.ts';
 import type { RangeSet } from '../../kernel/lib/collections/range-map.ts';
 import { hasEnded } from '../../kernel/lib/jobs/terminal-states.ts';
 import { shortfallError, throwIfStopped } from '../../client/sdk/results/collect.ts';
@@ -34,6 +34,15 @@ const forms = {
   xlsx: workbookType,
   stdout: 'application/octet-stream',
 } as const;
+
+const runtimes = new WeakMap<Job, Runtime>();
+
+/** `source` reads all of the job's code, which is too slow to repeat for each append. */
+async function runtimeOf(job: Job): Promise<Runtime> {
+  const runtime = runtimes.get(job) ?? (await job.source()).runtime;
+  runtimes.set(job, runtime);
+  return runtime;
+}
 
 const resultsQuery = {
   form: {
@@ -300,7 +309,7 @@ export const jobRoutes: readonly GatewayRoute[] = [
           : { json: await exchange.body().text(), attachments: undefined };
       const inputs = inputsOf(parseBody(body, attachments));
       const job = await exchange.job();
-      const isPython = descriptorOf((await job.source()).runtime).values === 'python';
+      const isPython = descriptorOf(await runtimeOf(job)).values === 'python';
       return job.append((isPython ? parsePythonItems(body, attachments) : undefined) ?? inputs);
     },
   },

@@ -282,6 +282,14 @@ describe('requests', () => {
     await vi.waitFor(() => expect(acknowledge).toHaveBeenCalledTimes(2));
   });
 
+  test("appends do not read the job's code again", async () => {
+    const append = async () => (await post(`/jobs/${id}/inputs`, '[1]')).json();
+    await append();
+    const source = vi.spyOn(net.job(id)!, 'source');
+    expect(await append()).toBe(2);
+    expect(source).not.toHaveBeenCalled();
+  });
+
   test('an upload is listed while it runs', async () => {
     const listed = async () => (await ask('/uploads')).json();
     let meanwhile: unknown;
