@@ -1,6 +1,6 @@
 // The bytes of a part's result object.
 import * as v from 'valibot';
-import { totalLength } from '../lib/bytes/buffer-list.ts';
+import { totalLength, type BufferList } from '../lib/bytes/buffer-list.ts';
 import { bytesOfHex, concatBytes } from '../lib/bytes/bytes.ts';
 import { packedHeader, unpack } from '../lib/bytes/packed-list.ts';
 import { decodeWire, encodeWire } from '../lib/encoding/wire-codec.ts';
@@ -53,9 +53,14 @@ function decodeHeader(bytes: Uint8Array): Header | undefined {
   return parsed.output.v === 1 ? upgradeHeader(parsed.output) : parsed.output;
 }
 
+/** The values may still be in pieces, so that large ones are copied only once. */
+interface UnencodedBlob extends Omit<ResultBlob, 'values'> {
+  readonly values: { readonly ends: Uint32Array; readonly bytes: Uint8Array | BufferList };
+}
+
 /** Three packed parts: the header, tookMs as little-endian floats, and the packed values. */
 export function encodeResultBlob(
-  blob: ResultBlob,
+  blob: UnencodedBlob,
   files: readonly FileUse[] = [],
   receipts: readonly Checkpoint[] = [],
 ): Uint8Array<ArrayBuffer> {
@@ -73,7 +78,7 @@ export function encodeResultBlob(
   const values = [
     new Uint8Array(Uint32Array.of(ends.length).buffer),
     new Uint8Array(ends.buffer, ends.byteOffset, ends.byteLength),
-    blob.values.bytes,
+    ...[blob.values.bytes].flat(),
   ];
   const sizes = [header.length, took.length, totalLength(values)];
   return concatBytes([packedHeader(sizes), header, took, ...values]);

@@ -1,6 +1,5 @@
 // Collects a run's results into blobs: one per sequence of consecutive items from one input batch,
 // split where it would grow too large to transfer.
-import { concatBytes } from '../../lib/bytes/bytes.ts';
 import type { EventId } from '../../lib/ids.ts';
 import { encodeResultBlob } from '../../formats/result-blob-codec.ts';
 import type { ItemError, ItemLog } from '../../lib/jobs/result-blob.ts';
@@ -184,8 +183,7 @@ export class ResultCollector {
       for (const end of partEnds) ends[item++] = base + end;
       base += bytes.length;
     }
-    const parts = this.#results.map(({ bytes }) => bytes);
-    const values = { ends, bytes: parts.length === 1 ? parts[0]! : concatBytes(parts) };
+    const values = { ends, bytes: this.#results.map(({ bytes }) => bytes) };
     const logs = this.#logs.filter(({ index }) => index >= this.#first && index < this.#next);
     this.#logs = this.#logs.filter(({ index }) => index < this.#first || index >= this.#next);
     const receipts = [...this.receipts().values()]
