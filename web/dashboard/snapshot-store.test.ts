@@ -1,5 +1,10 @@
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
+import { resourcesContract } from '../kernel/protocol/contracts/resources.ts';
+import { DispatcherTab } from '../kernel/testing/connected-dispatchers.ts';
+import { fakeResourceState, type ResourceChanges } from '../kernel/testing/fake-resources.ts';
+import { VirtualClock } from '../kernel/testing/virtual-clock.ts';
 import {
+  connectSnapshots,
   drawEveryMs,
   joinedMembers,
   throttleUpdates,
@@ -63,6 +68,22 @@ describe('throttled updates', () => {
     expect(handed.slice(1)).toEqual([{ siteVersion: 'b', siteOffered: 'x' }]);
     vi.advanceTimersByTime(10 * drawEveryMs);
     expect(handed).toHaveLength(2);
+  });
+
+  it('include the count of traffic, but not the choices of the donor', async () => {
+    const { dispatcher } = new DispatcherTab('donor', { clock: new VirtualClock() });
+    const { store, disconnect } = connectSnapshots(dispatcher.bus('page'));
+    const shownAfter = async (changes: ResourceChanges, ms = 0) => {
+      dispatcher.context(resourcesContract).publish('state', fakeResourceState(changes));
+      await vi.advanceTimersByTimeAsync(ms);
+      return store.getState().resources!.value;
+    };
+    const today = { uploadMiB: 1, downloadMiB: 0 };
+    await shownAfter({});
+    expect((await shownAfter({ today })).today.uploadMiB).toBe(0);
+    expect((await shownAfter({ today }, drawEveryMs)).today).toEqual(today);
+    expect((await shownAfter({ today, donating: false })).donating).toBe(false);
+    disconnect();
   });
 
   it('are dropped after the kernel stops', () => {

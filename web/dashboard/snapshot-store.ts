@@ -220,8 +220,13 @@ export function connectSnapshots(
     ),
     bus.watch(dormancyContract, 'state', soon),
     bus.watch(groupsContract, 'view', (groups) => soon({ groups: timed(groups) })),
-    // The user's own actions must show immediately.
-    bus.watch(resourcesContract, 'state', (state) => immediately({ resources: timed(state) })),
+    // The user's own actions must show immediately, but traffic is reported for each MiB.
+    bus.watch(resourcesContract, 'state', (state) => {
+      const shown = store.getState().resources?.value;
+      const update =
+        shown && withoutCounters(shown) === withoutCounters(state) ? soon : immediately;
+      update({ resources: timed(state) });
+    }),
     bus.watch(executorContract, 'running', ({ running }) => {
       busy.update(countBusyCores(running), performance.now());
       runs.update(running);
@@ -259,6 +264,9 @@ export function connectSnapshots(
     },
   };
 }
+
+const withoutCounters = (state: ResourceState): string =>
+  JSON.stringify({ ...state, today: undefined, quietMs: undefined });
 
 /** Donors and store nodes replicate every job, and a tab that computes makes progress itself. */
 const knowsProgress = ({ members: [self, ...others] }: GroupView): boolean =>
