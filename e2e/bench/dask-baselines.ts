@@ -7,7 +7,7 @@ import { dirname } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import express from 'express';
 import { Profile } from '../harness/profile.ts';
-import { rawChannelRate } from './raw-channel.ts';
+import { rawChannelCost } from './raw-channel.ts';
 
 /** As in dask_work.py. */
 const items = 32;
@@ -52,4 +52,5 @@ export async function plainPyodideSeconds(): Promise<number> {
   }
 }
 
-export const rawChannelSeconds = async (): Promise<number> => items / (await rawChannelRate(items));
+export const rawChannelSeconds = async (): Promise<number> =>
+  items / (await rawChannelCost(items)).rate;

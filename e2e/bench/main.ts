@@ -23,6 +23,7 @@ import { idle } from './idle-cost.ts';
 import { languages } from './languages.ts';
 import { longLine } from './long-line.ts';
 import { million } from './million-items.ts';
+import { optimiser } from './optimiser-rounds.ts';
 import { packages } from './packages.ts';
 import { pages } from './page-load.ts';
 import { pausing } from './pausing.ts';
@@ -84,6 +85,7 @@ const figures = [
   'payoff',
   'thread',
   'rounds',
+  'optimiser',
   'feed',
   'ising',
   'start',
@@ -180,6 +182,10 @@ try {
   });
   await measure('thread', workerThread);
   await measure('rounds', rounds);
+  await measure('optimiser', async () => {
+    await donate((await open()).page);
+    await optimiser(server.url);
+  });
   await measure('feed', feed);
   await measure('ising', smallOperations);
   await measure('start', async () => coldStart(server.url, (await open()).page));

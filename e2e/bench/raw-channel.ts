@@ -2,6 +2,7 @@
 import type { Page } from 'playwright';
 import { Profile, waitForMembers } from '../harness/profile.ts';
 import { startServer } from '../harness/server.ts';
+import { browserCpuSeconds } from './browser-cpu-time.ts';
 
 declare global {
   /* oxlint-disable no-var -- a global can only be declared so */
@@ -100,8 +101,15 @@ export const pumped = (to: Page, transferBytes: number): Promise<number> =>
     transferBytes,
   );
 
-/** MiB/s between two new browsers. */
-export async function rawChannelRate(mebibytes: number): Promise<number> {
+export interface TransferCost {
+  /** In MiB/s. */
+  readonly rate: number;
+  /** The CPU time of both ends together. */
+  readonly cpuSecondsPerMiB: number;
+}
+
+/** Measures a transfer between two new browsers. */
+export async function rawChannelCost(mebibytes: number): Promise<TransferCost> {
   const bytes = mebibytes * 2 ** 20;
   const server = await startServer();
   const profiles = await Promise.all([Profile.open(), Profile.open()]);
@@ -115,7 +123,11 @@ export async function rawChannelRate(mebibytes: number): Promise<number> {
     await connect(from, to, bytes);
     // The first transfer opens the congestion window, and outlasts the browsers' startup.
     await pumped(to, bytes);
-    return await pumped(to, bytes);
+    const cpuSeconds = async () =>
+      (await browserCpuSeconds(from.context())) + (await browserCpuSeconds(to.context()));
+    const before = await cpuSeconds();
+    const rate = await pumped(to, bytes);
+    return { rate, cpuSecondsPerMiB: ((await cpuSeconds()) - before) / mebibytes };
   } finally {
     await Promise.allSettled(profiles.map((profile) => profile.close()));
     await server.stop();

@@ -1,6 +1,7 @@
 // Measures results from one donor into Python, into files by `lull map --out`, and into copies of
-// input files: the rate from the first result to the last, against a raw data channel between two
-// tabs before and after, and each side's memory. MIB sets the total size, and INTO picks one case.
+// input files: the rate and the CPU time from the first result to the last, against a raw data
+// channel between two tabs before and after, and each side's memory. MIB sets the total size, and
+// INTO picks one case.
 import { spawn, type ChildProcessByStdio } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
@@ -11,8 +12,9 @@ import { createInterface } from 'node:readline';
 import type { Readable } from 'node:stream';
 import { donate, Profile } from '../harness/profile.ts';
 import { startServer } from '../harness/server.ts';
+import { browserCpuSeconds, processCpuSeconds } from './browser-cpu-time.ts';
 import { browserMiB, residentMiB } from './process-memory.ts';
-import { rawChannelRate } from './raw-channel.ts';
+import { rawChannelCost, type TransferCost } from './raw-channel.ts';
 
 const items = Number(process.env['MIB'] ?? 1_024);
 const rawMiB = 32;
@@ -55,14 +57,18 @@ const submitters: Record<string, Submitter> = {
 };
 
 export async function results(): Promise<void> {
-  let before = await rawChannelRate(rawMiB);
+  let before = await rawChannelCost(rawMiB);
   for (const [name, submitter] of Object.entries(submitters)) {
     if (name !== (process.env['INTO'] ?? name)) continue;
     console.log(`${items} results of 1 MiB into ${name}`);
-    const rate = await withDonor(submitter);
-    const after = await rawChannelRate(rawMiB);
+    const { rate, cpuSecondsPerMiB } = await withDonor(submitter);
+    const after = await rawChannelCost(rawMiB);
     console.log(
-      `  ${((2 * rate) / (before + after)).toFixed(2)} of a raw channel, which had ${before.toFixed(1)} MiB/s before and ${after.toFixed(1)} after`,
+      `  ${((2 * rate) / (before.rate + after.rate)).toFixed(2)} of a raw channel, which had ${before.rate.toFixed(1)} MiB/s before and ${after.rate.toFixed(1)} after`,
+    );
+    const rawSecondsPerMiB = (before.cpuSecondsPerMiB + after.cpuSecondsPerMiB) / 2;
+    console.log(
+      `  ${(rawMiB * cpuSecondsPerMiB).toFixed(1)} s of CPU time for ${rawMiB} MiB, ${(cpuSecondsPerMiB / rawSecondsPerMiB).toFixed(2)} times that of a raw channel`,
     );
     before = after;
   }
@@ -97,15 +103,20 @@ async function withDonor(submitter: Submitter) {
   }
 }
 
-/** Returns MiB/s. Prints as it goes, each time with the peak memory since the line before. */
-async function measure(processes: Record<string, Child>, donor: Profile): Promise<number> {
+/** Prints as it goes, each time with the peak memory since the line before. */
+async function measure(processes: Record<string, Child>, donor: Profile): Promise<TransferCost> {
   const peaks = new Map<string, number>();
   const record = (who: string, mebibytes: number) =>
     peaks.set(who, Math.max(peaks.get(who) ?? 0, Math.round(mebibytes)));
   const arrivals: number[] = [];
   const rate = () => (1_000 * (arrivals.length - 1)) / (arrivals.at(-1)! - arrivals[0]!);
+  const cpuSeconds = async () =>
+    Object.values(processes).reduce((sum, { pid }) => sum + processCpuSeconds(pid!), 0) +
+    (await browserCpuSeconds(donor.context));
+  const cpuSamples: number[] = [];
   for await (const _ of createInterface(Object.values(processes)[0]!.stdout)) {
     const count = arrivals.push(performance.now());
+    if (count % sampleEveryItems === 1) cpuSamples.push(await cpuSeconds());
     for (const [who, { pid }] of Object.entries(processes)) record(who, residentMiB(pid!));
     if (count % sampleEveryItems === 1) record('donor', await browserMiB(donor.context));
     if (count % printEveryItems !== 0 && count < items) continue;
@@ -114,5 +125,6 @@ async function measure(processes: Record<string, Child>, donor: Profile): Promis
     peaks.clear();
   }
   if (arrivals.length !== items) throw new Error(`${arrivals.length} of ${items} results came.`);
-  return rate();
+  const sampledItems = sampleEveryItems * (cpuSamples.length - 1);
+  return { rate: rate(), cpuSecondsPerMiB: (cpuSamples.at(-1)! - cpuSamples[0]!) / sampledItems };
 }
