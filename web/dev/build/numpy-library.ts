@@ -1,10 +1,13 @@
 /// <reference types="node" />
 // Compiles worker/engines/python/numpy to an Emscripten side module, a shared library for Pyodide.
 import { readdir, readFile } from 'node:fs/promises';
+import { resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import type binaryen from 'binaryen';
+import { generateLoops } from './numpy-loop-source.ts';
 
 const folder = fileURLToPath(new URL('../../../worker/engines/python/numpy/', import.meta.url));
+const generatedFile = 'generated-loops.ts';
 /** What the dynamic linker reserves at `__memory_base`. products.ts uses 265 KiB. */
 const memoryBytes = 272 * 1024;
 
@@ -12,22 +15,50 @@ const memoryBytes = 272 * 1024;
 export async function numpyLibrarySources(): Promise<string[]> {
   const paths = (await readdir(folder)).sort().map((name) => `${folder}${name}`);
   paths.push(fileURLToPath(import.meta.url));
-  return Promise.all(paths.map((path) => readFile(path, 'utf8')));
+  const written = await Promise.all(paths.map((path) => readFile(path, 'utf8')));
+  return [...written, generateLoops().source];
 }
 
 export async function compileNumpyLibrary(): Promise<Uint8Array> {
   // It takes a second to load, and most builds find the library in their cache.
   const { default: asc } = await import('assemblyscript/asc');
   let wasm: Uint8Array | undefined;
+  const { default: types } = await import('binaryen');
   const linkTable = {
-    afterCompile: (module: binaryen.Module) =>
-      module.addTableImport('0', 'env', '__indirect_function_table'),
+    afterCompile(module: binaryen.Module) {
+      module.addTableImport('0', 'env', '__indirect_function_table');
+      // `swapFunctions(pointer, pointer)` is added here, because AssemblyScript cannot write to a table.
+      const { local, table } = module;
+      const pointer = (index: number) => local.get(index, types.i32);
+      const entry = (index: number) => table.get('0', pointer(index), types.funcref);
+      const swap = module.block(null, [
+        local.set(2, entry(0)),
+        table.set('0', pointer(0), entry(1)),
+        table.set('0', pointer(1), local.get(2, types.funcref)),
+      ]);
+      const parameters = types.createType([types.i32, types.i32]);
+      module.addFunction('swapFunctions', parameters, types.none, [types.funcref], swap);
+      module.addFunctionExport('swapFunctions', 'swapFunctions');
+    },
   };
-  const flags = '-O3 --enable simd --runtime stub --importMemory --noExportMemory --importTable';
+  const flags =
+    '-O3 --enable simd,reference-types --runtime stub --importMemory --noExportMemory --importTable';
   const { error, stderr } = await asc.main(
-    ['index.ts', '--baseDir', folder, ...flags.split(' '), '--outFile', 'numpy.wasm'],
+    [
+      'index.ts',
+      generatedFile,
+      '--baseDir',
+      folder,
+      ...flags.split(' '),
+      '--outFile',
+      'numpy.wasm',
+    ],
     {
       transforms: [linkTable as never],
+      readFile: (name, base) =>
+        name === generatedFile
+          ? generateLoops().source
+          : readFile(resolve(base, name), 'utf8').catch(() => null),
       writeFile: (_name, contents) => void (wasm = contents as Uint8Array),
     },
   );

@@ -14,6 +14,7 @@ import type { PyBuffer } from 'pyodide/ffi';
 import type { LockFile } from '../../data/values/python/pyodide-lock-file.ts';
 import { amalgamate } from './amalgamate.ts';
 import { compileNumpyLibrary, numpyLibrarySources } from './numpy-library.ts';
+import { generateLoops } from './numpy-loop-source.ts';
 import { countDownPolls } from '../../../worker/engines/python/count-down-polls.ts';
 import { toSparse } from '../../../worker/engines/python/sparse-snapshot.ts';
 import { pythonOptions } from '../../../worker/engines/python/pyodide-options.ts';
@@ -29,7 +30,8 @@ const sourceOf = (path: string) =>
 export async function pythonAssets(): Promise<Record<string, Uint8Array>> {
   const numpyLibrary = await cachedFile(await numpyLibrarySources(), compileNumpyLibrary);
   const modules = JSON.stringify({
-    lull_numpy_library: `CODE = bytes.fromhex("${await readFile(numpyLibrary, 'hex')}")`,
+    lull_numpy_library: `CODE = bytes.fromhex("${await readFile(numpyLibrary, 'hex')}")
+LOOPS = ${JSON.stringify(generateLoops().replaced)}`,
     lull_worker: amalgamate('lull_worker'),
     lull_cached_imports: await sourceOf('python/cached_imports.py'),
     lull_program: await sourceOf('python/program.py'),

@@ -6,6 +6,7 @@ import sys
 
 from lull_worker.numerics.dtype_tests import adapt_dtype_tests
 from lull_worker.numerics.explicit_int32 import separate_int32
+from lull_worker.numerics.fast_loops import speed_up_loops
 from lull_worker.numerics.int32_data import recognize_int32_data
 from lull_worker.numerics.integer_limits import widen_limits
 from lull_worker.numerics.libraries import widen_in_libraries
@@ -19,7 +20,7 @@ from lull_worker.numerics.saturation import watch_saturation
 from lull_worker.numerics.wide_indexes import accept_wide_indexes
 from lull_worker.numerics.widening import Widening
 
-# Private structures change between releases, so check native.py and overflow.py before raising it.
+# Private structures change between releases, so check the positions of fields before raising it.
 _KNOWN_RELEASE = "2.4."
 
 
@@ -32,6 +33,7 @@ def adapt_numpy() -> OverflowReports | None:
     speed_up_products(native)
     separate_int32(native)
     watch_overflows(native, widening)
+    speed_up_loops(native)
     widening.wrap_operations()
     adapt_random_integers(native)
     accept_wide_indexes(native)

@@ -36,13 +36,37 @@ _SLOTS = (
     "CompareInPython",
     "CallType",
     "CallInPython",
+    "IndexedType",
+    "NewArray",
+    "FromAny",
+    "GetItems",
+    "PythonFloat",
+    "PythonNone",
+    "TwisterDouble",
+    "PcgDouble",
+    "DrawDoubles",
+    "DrawContinuous",
+    "FillUniform",
+    "LatestSampler",
+    "LegacyRandom",
+    "GeneratorRandom",
+    "LegacyUniform",
+    "GeneratorUniform",
+    "Sorts",
 )
 _LIBRARY_PATH = "/tmp/lull_numpy.so"
 # In NumPy's C API, `PyUFuncObject`, `PyArray_ArrFuncs` and its array function dispatcher.
 _GET_ARRAY_FUNCTIONS = 365
-_UFUNC_LOOPS = 6
+_UFUNC_LOOPS, _UFUNC_DATA = 6, 7
 _DOT_FUNCTION = 27
 _DISPATCHER_IMPLEMENTATION = 5
+# In NumPy's `PyBoundArrayMethodObject` and `PyArrayMethodObject`.
+_BOUND_METHOD = 3
+METHOD_GET_LOOP, METHOD_LOOPS = 10, range(12, 16)
+# In CPython's `PyCapsule`, `PyTypeObject` and `PyMappingMethods`.
+_CAPSULE_POINTER = 2
+_TYPE_MAPPING_METHODS = 14
+MAPPING_SUBSCRIPT, MAPPING_ASSIGN = 1, 2
 
 Wrap = Callable[[Any], Callable[..., Any]]
 
@@ -54,11 +78,14 @@ class Native:
         self.numpy: Any = importlib.import_module("numpy")
         self.core = self.numpy._core._multiarray_umath
         self._kept: list[Any] = []
+        # Declared by web/dev/build/python-assets.ts.
+        built = sys.modules["lull_numpy_library"]
+        self.generated_loops: list[list[str]] = built.LOOPS
         with open(_LIBRARY_PATH, "wb") as file:
-            # Declared by web/dev/build/python-assets.ts.
-            file.write(sys.modules["lull_numpy_library"].CODE)
+            file.write(built.CODE)
         self._library = self.ctypes.PyDLL(_LIBRARY_PATH)
         os.unlink(_LIBRARY_PATH)
+        self.c_api = self.words(self.open_capsule(self.core._ARRAY_API))
 
     def words(self, address: int) -> Any:
         """The memory from `address` on, as a mutable sequence."""
@@ -92,22 +119,43 @@ class Native:
         model = type("Model", (), {name: lambda: None})
         return int(self.words(id(model))[position])
 
-    def replace_loop(self, ufunc: Any, code: str, name: str) -> None:
-        """Replaces the loop whose operands all have the type `code`."""
-        position = ufunc.types.index(f"{code * ufunc.nin}->{code}")
-        self.words(self.words(id(ufunc))[_UFUNC_LOOPS])[position] = self.function(name)
+    def open_capsule(self, capsule: Any) -> int:
+        return int(self.words(id(capsule))[_CAPSULE_POINTER])
+
+    def redirect(self, pointer: int, name: str) -> int:
+        """Makes calls by `pointer` reach the function `name`, and returns one to the original.
+
+        A rewind would not undo this, but it never goes back to before the library was linked.
+        """
+        original = self.function(name)
+        self._library.swapFunctions(pointer, original)
+        return original
+
+    def replace_loop(self, ufunc: Any, types: str, name: str) -> None:
+        """`types` is as in `ufunc.types`, or one code for all. The data becomes the former loop."""
+        types = types if "->" in types else f"{types * ufunc.nin}->{types}"
+        fields, position = self.words(id(ufunc)), ufunc.types.index(types)
+        loops, data = self.words(fields[_UFUNC_LOOPS]), self.words(fields[_UFUNC_DATA])
+        data[position], loops[position] = loops[position], self.function(name)
+
+    def array_functions(self, code: str) -> Any:
+        """The `PyArray_ArrFuncs` of a type."""
+        prototype = self.ctypes.PYFUNCTYPE(self.ctypes.c_void_p, self.ctypes.py_object)
+        return self.words(prototype(self.c_api[_GET_ARRAY_FUNCTIONS])(self.numpy.dtype(code)))
 
     def replace_dot(self, code: str, name: str) -> None:
         """Replaces the loop of `dot`, `inner`, `vdot`, `convolve` and `correlate`."""
-        ctypes = self.ctypes
-        open_capsule = ctypes.PYFUNCTYPE(ctypes.c_void_p, ctypes.py_object, ctypes.c_void_p)(
-            ("PyCapsule_GetPointer", ctypes.pythonapi)
-        )
-        api = self.words(open_capsule(self.core._ARRAY_API, None))
-        functions_of = ctypes.PYFUNCTYPE(ctypes.c_void_p, ctypes.py_object)(
-            api[_GET_ARRAY_FUNCTIONS]
-        )
-        self.words(functions_of(self.numpy.dtype(code)))[_DOT_FUNCTION] = self.function(name)
+        self.array_functions(code)[_DOT_FUNCTION] = self.function(name)
+
+    def cast_method(self, source: str, target: str) -> Any:
+        """The `PyArrayMethodObject` that converts between the types with these codes."""
+        dtypes = (type(self.numpy.dtype(code)) for code in (source, target))
+        bound = self.core._get_castingimpl(*dtypes)
+        return self.words(self.words(id(bound))[_BOUND_METHOD])
+
+    def mapping_methods(self) -> Any:
+        """The `PyMappingMethods` of arrays."""
+        return self.words(self.words(id(self.numpy.ndarray))[_TYPE_MAPPING_METHODS])
 
     def wrap_function(self, function: Any, wrap: Wrap) -> None:
         """Wraps what a function such as `np.dot` does, wherever it has been imported."""

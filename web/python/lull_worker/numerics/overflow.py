@@ -8,7 +8,7 @@ from __future__ import annotations
 import operator
 from typing import Any
 
-from lull_worker.numerics.native import Native
+from lull_worker.numerics.native import MAPPING_ASSIGN, METHOD_GET_LOOP, METHOD_LOOPS, Native
 from lull_worker.numerics.widening import Widening
 
 _CHECKED_UFUNCS = (
@@ -32,15 +32,12 @@ _SCALAR_OPERATORS = {
     29: ("FloorDivide", operator.floordiv),
 }
 _NUMBER_METHODS_COUNT = 36
-# In CPython's `PyTypeObject`, `PyMappingMethods` and `PyWrapperDescrObject`.
-_TYPE_NUMBER_METHODS, _TYPE_MAPPING_METHODS = 12, 14
-_MAPPING_ASSIGN = 2
+# In CPython's `PyTypeObject` and `PyWrapperDescrObject`.
+_TYPE_NUMBER_METHODS = 12
 _WRAPPED_FUNCTION = 6
-# In NumPy's `PyUFuncObject`, `PyBoundArrayMethodObject` and `PyArrayMethodObject`.
+# In NumPy's `PyUFuncObject` and `PyArrayMethodObject`.
 _UFUNC_RESOLVER, _UFUNC_VECTORCALL, _UFUNC_UNUSED, _UFUNC_METHODS = 22, 24, 25, 32
-_BOUND_METHOD = 3
-_METHOD_STATIC_DATA, _METHOD_GET_LOOP, _METHOD_INDEXED_LOOP = 7, 10, 16
-_METHOD_LOOPS = range(12, 16)
+_METHOD_STATIC_DATA, _METHOD_INDEXED_LOOP = 7, 16
 
 
 def watch_overflows(native: Native, widening: Widening) -> None:
@@ -95,25 +92,23 @@ def _watch_scalars(native: Native, widening: Widening) -> None:
 
 def _watch_casts(native: Native, widening: Widening) -> None:
     def cast_from(code: str) -> Any:
-        dtypes = (type(native.numpy.dtype(each)) for each in (code, "l"))
-        bound = native.core._get_castingimpl(*dtypes)
-        return native.words(native.words(id(bound))[_BOUND_METHOD])
+        return native.cast_method(code, "l")
 
     native.slot("RefuseCast").value = native.keep(widening.reports.refuse)
     # Dates are int64 values, but their own loops cannot fail.
     for code in "Mm":
-        for field in (_METHOD_GET_LOOP, *_METHOD_LOOPS):
+        for field in (METHOD_GET_LOOP, *METHOD_LOOPS):
             cast_from(code)[field] = cast_from("q")[field]
     for method in map(cast_from, _WIDER_TYPES):
-        method[_METHOD_STATIC_DATA] = method[_METHOD_LOOPS[0]]
-        for field in _METHOD_LOOPS:
+        method[_METHOD_STATIC_DATA] = method[METHOD_LOOPS[0]]
+        for field in METHOD_LOOPS:
             method[field] = native.function("checkedCast")
 
 
 def _watch_assignments(native: Native, widening: Widening) -> None:
     native.slot("RefuseAssignment").value = native.keep(widening.refuse_assignment)
-    mapping = native.words(native.words(id(native.numpy.ndarray))[_TYPE_MAPPING_METHODS])
-    native.slot("AssignItems").value = mapping[_MAPPING_ASSIGN]
+    mapping = native.mapping_methods()
+    native.slot("AssignItems").value = mapping[MAPPING_ASSIGN]
     # Subclasses take the function from the descriptor.
     descriptor = native.words(id(vars(native.numpy.ndarray)["__setitem__"]))
-    mapping[_MAPPING_ASSIGN] = descriptor[_WRAPPED_FUNCTION] = native.function("assignItems")
+    mapping[MAPPING_ASSIGN] = descriptor[_WRAPPED_FUNCTION] = native.function("assignItems")

@@ -10,6 +10,7 @@ import {
   PyGILState_Release,
   PyObject_CallNoArgs,
 } from './env';
+import { setItems } from './indexing';
 import { getSlot, scratch, Slot, TypeNumber, typeNumberOf, word } from './memory';
 
 /** Where overflow.py keeps the original loop, in a `PyArrayMethodObject`. */
@@ -41,7 +42,7 @@ export function checkedCast(
 
 /** CPython's `objobjargproc`. It may call `RefuseAssignment(array, values, error)`, which raises. */
 export function assignItems(array: usize, key: usize, values: usize): i32 {
-  const status = call_indirect<i32>(getSlot(Slot.AssignItems) as u32, array, key, values);
+  const status = setItems(array, key, values);
   // The status overlooks a failed cast in `array[indexes] = values`.
   if (PyErr_Occurred() === 0) return status;
   if (values === 0 || !PyErr_ExceptionMatches(getSlot(Slot.OverflowError))) return -1;

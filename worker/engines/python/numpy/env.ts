@@ -3,7 +3,10 @@
 /** The start of this library's own memory. */
 export declare const __memory_base: usize;
 
+export declare function hypot(x: f64, y: f64): f64;
+
 export declare function Py_DecRef(object: usize): void;
+export declare function Py_IncRef(object: usize): void;
 export declare function PyErr_ExceptionMatches(type: usize): bool;
 export declare function PyErr_GetRaisedException(): usize;
 export declare function PyErr_Occurred(): usize;

@@ -143,7 +143,7 @@ export function multiplyAt(
   return inline.always(indexed(Operation.Multiply, args, sizes, steps));
 }
 
-function noteOverflow(): void {
+export function noteOverflow(): void {
   store<usize>(slotAddress(Slot.Overflowed), 1);
 }
 
@@ -170,7 +170,11 @@ function elementwise(
 }
 
 function sum(out: usize, at: usize, step: usize, count: usize): void {
-  let total = load<i32>(out) as i64;
+  let totals = i64x2.splat(0);
+  for (; step === 4 && count >= 4; count -= 4, at += 16)
+    totals = i64x2.add(totals, i64x2.add(v128.load32x2_s(at), v128.load32x2_s(at, 8)));
+  let total =
+    (load<i32>(out) as i64) + i64x2.extract_lane(totals, 0) + i64x2.extract_lane(totals, 1);
   for (; count > 0; count--, at += step) total += load<i32>(at) as i64;
   store<i32>(out, total as i32);
   if (!fits(total)) noteOverflow();

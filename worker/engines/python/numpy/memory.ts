@@ -1,4 +1,4 @@
-// This library's own memory: slots that it shares with Python, then room for matrix products.
+// This library's own memory: slots that it shares with Python, then room for a loop's own use.
 import { __memory_base } from './env';
 
 /** `_SLOTS` in native.py lists these in the same order. */
@@ -25,6 +25,23 @@ export enum Slot {
   CompareInPython,
   CallType,
   CallInPython,
+  IndexedType,
+  NewArray,
+  FromAny,
+  GetItems,
+  PythonFloat,
+  PythonNone,
+  TwisterDouble,
+  PcgDouble,
+  DrawDoubles,
+  DrawContinuous,
+  FillUniform,
+  LatestSampler,
+  LegacyRandom,
+  GeneratorRandom,
+  LegacyUniform,
+  GeneratorUniform,
+  Sorts,
   Count,
 }
 
@@ -57,13 +74,32 @@ export function typeOf(object: usize): usize {
 
 /** NumPy's numbers for the C types. On donors, `Long` is the default integer. */
 export enum TypeNumber {
+  Bool = 0,
+
   Int = 5,
   UnsignedInt,
   Long,
   UnsignedLong,
+  LongLong,
 
   Float = 11,
   Double,
+
+  ComplexDouble = 15,
+}
+
+export function dataOf(array: usize): usize {
+  return word(array, 2);
+}
+
+export function sizeOf(array: usize): usize {
+  let size: usize = 1;
+  for (let axis = 0; axis < (word(array, 3) as i32); axis++) size *= word(word(array, 4), axis);
+  return size;
+}
+
+export function itemBytesOf(dtype: usize): usize {
+  return word(dtype, 8);
 }
 
 export function dtypeOf(array: usize): usize {

@@ -1,0 +1,55 @@
+// Lull's loops for NumPy in the engine, against the wheel's own in plain Pyodide.
+import { createRequire } from 'node:module';
+import { dirname } from 'node:path';
+import { loadPyodide } from 'pyodide';
+import { afterAll, beforeAll, expect, test } from 'vitest';
+import { wheelsOf } from '../../e2e/harness/python-wheels.ts';
+import { testRandom } from '../../e2e/harness/seed.ts';
+import { sized } from '../../e2e/harness/soak-size.ts';
+import { generateLoops } from '../../web/dev/build/numpy-loop-source.ts';
+import { pythonAssets } from '../../web/dev/build/python-assets.ts';
+import { withTerminationPolls } from '../rewriter/termination/add-polls.ts';
+import { EngineInNode, unpacked } from './testing/node-worker.ts';
+import cases from './testing/numpy_cases.py?raw';
+
+let python: EngineInNode;
+beforeAll(async () => {
+  const [assets, shared] = [unpacked(await pythonAssets()), await wheelsOf('numpy')];
+  python = await EngineInNode.start('engines/python.ts');
+  const code = `${cases}\nimport sys\ndef run(expression): return eval(expression)`;
+  await python.open({ code, shared, assets });
+}, 300_000);
+afterAll(() => python.end());
+
+test("the loops give the bits of NumPy's own", { timeout: 600_000 }, async () => {
+  const indexURL = dirname(createRequire(import.meta.url).resolve('pyodide/pyodide.mjs'));
+  const plain = await loadPyodide({ indexURL });
+  const [wheel] = await wheelsOf('numpy');
+  plain.unpackArchive(wheel!.content, 'zip');
+  const [seed, rounds] = [testRandom().below(2 ** 30), sized({ ci: 5, soak: 300 })];
+  const call = `outcomes(${seed}, ${rounds}, ${JSON.stringify(generateLoops().replaced)})`;
+  const expected = (plain.runPython(`${cases}\n${call}`) as string).split('\n');
+  const found = ((await python.run(call)) as string).split('\n');
+  expect(found.length).toBe(expected.length);
+  expect(found.filter((line, index) => line !== expected[index])).toEqual([]);
+  expect(plain.runPython('is_replaced()')).toBe(false);
+  expect(await python.run('is_replaced()')).toBe(true);
+});
+
+test.each([
+  ['np.add(x, 1)', 2 ** 31 - 1, 2 ** 31],
+  ['np.subtract(x, 1)', -(2 ** 31), -(2 ** 31) - 1],
+  ['np.multiply(x, -1)', -(2 ** 31), 2 ** 31],
+  ['np.multiply(x, x)', 2 ** 16, 2 ** 32],
+  ['np.square(x)', 46_341, 46_341 ** 2],
+  ['(x + 1).sum() - 35 + 0 * x', 2 ** 31 - 2, 2 ** 31 - 2],
+])('%s notices an overflow in every lane, and after the last block', async (code, big, exact) => {
+  const arrays = `(np.array([${big} * (i == at) for i in range(35)]) for at in range(35))`;
+  const results = `{str((${code})[at]) for at, x in enumerate(${arrays})}`;
+  expect(await python.run(`" ".join(${results})`)).toBe(String(exact));
+});
+
+test('the library can get the termination polls that WebKit needs', async () => {
+  const hex = (await python.run('sys.modules["lull_numpy_library"].CODE.hex()')) as string;
+  expect(WebAssembly.validate(withTerminationPolls(Buffer.from(hex, 'hex')))).toBe(true);
+});
