@@ -1,17 +1,17 @@
-// Measures an app with three replicas: latency, throughput and failover. Also the pause when a
-// compiled program of 64 MiB moves.
+// Measures an app with three replicas: its first answer, latency, throughput and failover. Also the
+// pause when a compiled program of 64 MiB moves.
 import { notesProgram } from '../../worker/engines/testing/line-programs.ts';
 import { hostCommandApp, hostListApp } from '../harness/test-apps.ts';
 import { startAppLoad, writeWhileKilling } from '../harness/app-load.ts';
 import { expect, openCluster, type Cluster } from '../harness/cluster.ts';
-import { report } from './report.ts';
+import { intervalText, report } from './report.ts';
 import { bootstrapMedian } from './statistics.ts';
 
 const rounds = 6;
 const streamed = 2_000;
 
 export async function apps(): Promise<void> {
-  for (const measure of [calls, moves, takeOvers]) {
+  for (const measure of [firstAnswers, calls, moves, takeOvers]) {
     const { cluster, close } = await openCluster({}, { browser: 'own' });
     try {
       await measure(cluster);
@@ -19,6 +19,39 @@ export async function apps(): Promise<void> {
       await close();
     }
   }
+}
+
+/** The first call reads the last byte of a file of 20 MiB, which the owner has yet to send. */
+async function firstAnswers(cluster: Cluster): Promise<void> {
+  const { page } = (await cluster.donorsAndSubmitter(3)).submitter;
+  const answers: { sentMiB: number; ms: number }[] = [];
+  while (answers.length < 3)
+    answers.push(
+      await page.evaluate(async (code) => {
+        let sentBytes = 0;
+        const { send } = RTCDataChannel.prototype;
+        RTCDataChannel.prototype.send = function (data: string | Blob | BufferSource) {
+          sentBytes += (data as BufferSource).byteLength;
+          Reflect.apply(send, this, [data]);
+        };
+        const words = Uint32Array.from({ length: 5 * 2 ** 20 }, () => Math.random() * 2 ** 32);
+        const began = performance.now();
+        const app = await globalThis.lull.host(code, { shared: { big: new Blob([words]) } });
+        await app.call(words.byteLength - 1);
+        const answer = { sentMiB: sentBytes / 2 ** 20, ms: performance.now() - began };
+        RTCDataChannel.prototype.send = send;
+        await app.uploaded();
+        await app.end();
+        return answer;
+      }, `export const onCall = (at, _, task) => task.read('big', at, at + 1);`),
+    );
+  report(
+    'sent before an app of 20 MiB answers, MiB',
+    bootstrapMedian(answers.map(({ sentMiB }) => sentMiB)),
+    10,
+    `after ${intervalText(bootstrapMedian(answers.map(({ ms }) => ms)))} ms`,
+    'at most',
+  );
 }
 
 async function calls(cluster: Cluster): Promise<void> {

@@ -25,11 +25,11 @@ async function slowOwner() {
   };
 }
 
-test('an app answers before half of its file is sent, and the file is sent once', async () => {
+test('an app answers before a fifth of its file is sent, and the file is sent once', async () => {
   const { lull, other, done, leave, copiesSent } = await slowOwner();
   const app = await done(lull.host('first', { shared: { atlas }, access: 'anybody' }));
   expect(await done(app.call({ read: 9 * mebibyte }))).toBe(9);
-  expect(copiesSent()).toBeLessThan(0.5);
+  expect(copiesSent()).toBeLessThan(0.2);
   await done(app.uploaded());
   expect(copiesSent()).toBeLessThan(1.2);
   await leave();

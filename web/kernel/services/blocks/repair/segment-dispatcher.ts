@@ -1,9 +1,10 @@
 // Decides which segment of a staged object is sent next, and to which distributor. Segments go in
-// order, but those that a reader waits for go first. The least busy distributor gets the next one,
+// order, but those that a reader waits for go at once. The least busy distributor gets the next one,
 // so slow connections get few.
 import type { PeerId } from '../../../lib/ids.ts';
+import { segmentBytes } from '../../../limits.ts';
 
-/** Enough to fill an uplink, and little for an awaited segment to wait behind. */
+/** This is enough to fill an uplink. */
 const sendingMax = 8;
 const sendingBytesMax = 4 * 1024 * 1024;
 /** A distributor with this much left to forward gets no more. */
@@ -48,9 +49,10 @@ export class SegmentDispatcher {
     const isPending =
       this.#unsent.has(segment) || [...this.#backlogs.values()].some((each) => each.has(segment));
     if (location !== undefined || !isPending) return Promise.resolve(location);
-    return new Promise((resolve) =>
-      this.#readers.set(segment, [...(this.#readers.get(segment) ?? []), resolve]),
-    );
+    return new Promise((resolve) => {
+      this.#readers.set(segment, [...(this.#readers.get(segment) ?? []), resolve]);
+      this.#pump();
+    });
   }
 
   /** Gives a distributor's backlog to the others. */
@@ -78,17 +80,26 @@ export class SegmentDispatcher {
       );
       if (idlest === undefined || pending.length + this.#unsent.size === 0) return this.stop();
       const sending = pending.filter((segment) => !this.#locations.has(segment));
-      const [first] = this.#unsent;
-      if (
-        first === undefined ||
-        sending.length >= sendingMax ||
-        this.#bytesOf(sending) >= sendingBytesMax ||
-        this.#bytesOf(idlest[1]) >= backlogBytesMax
-      )
-        return;
-      const awaited = [...this.#readers.keys()].find((segment) => this.#unsent.has(segment));
-      void this.#dispatch(awaited ?? first, ...idlest);
+      const next = this.#nextBeside(sending);
+      if (next === undefined || this.#bytesOf(idlest[1]) >= backlogBytesMax) return;
+      void this.#dispatch(next, ...idlest);
     }
+  }
+
+  /**
+   * An awaited segment queues only behind other awaited ones, but shares the uplink with the rest.
+   * So the rest start slowly, which leaves the uplink to the first reads of a job or an app.
+   */
+  #nextBeside(sending: readonly number[]): number | undefined {
+    const fitsBeside = (others: readonly number[], bytesMax: number) =>
+      others.length < sendingMax && this.#bytesOf(others) < Math.min(bytesMax, sendingBytesMax);
+    const awaited = [...this.#readers.keys()].find((segment) => this.#unsent.has(segment));
+    if (awaited !== undefined) {
+      const others = sending.filter((segment) => this.#readers.has(segment));
+      return fitsBeside(others, Infinity) ? awaited : undefined;
+    }
+    const [first] = this.#unsent;
+    return fitsBeside(sending, Math.max(segmentBytes, this.sentBytes / 2)) ? first : undefined;
   }
 
   async #dispatch(segment: number, to: PeerId, backlog: Set<number>): Promise<void> {
