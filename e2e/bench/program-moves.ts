@@ -116,10 +116,10 @@ export async function keyPress(server: Server): Promise<void> {
         );
       });
     report(
-      `from a key press to the next step elsewhere, without the upload, ${100 * share} % of 16 MiB a step, ms`,
-      bootstrapMedian(runs.map(({ totalMs, uploadMs }) => totalMs - uploadMs)),
+      `from a key press to the next step elsewhere, ${100 * share} % of 16 MiB a step, ms`,
+      bootstrapMedian(runs.map(({ totalMs }) => totalMs)),
       3_000,
-      `with it ${intervalText(bootstrapMedian(runs.map(({ totalMs }) => totalMs)))}`,
+      `without the upload ${intervalText(bootstrapMedian(runs.map(({ totalMs, uploadMs }) => totalMs - uploadMs)))}`,
       'at most',
     );
   }

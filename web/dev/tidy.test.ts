@@ -602,7 +602,7 @@ const recorded = {
     queue: '63c7926e36ead991',
     tracker: 'ae3e2669eefff43c',
     resources: '174823a737cf4e67',
-    scheduler: '57b306bf21f864da',
+    scheduler: 'a9893e78f7053b13',
     signed: 'c1b6e25dbab65f56',
     clock: '6251b739367f06ef',
     kernel: '91f50fd2180b758c',

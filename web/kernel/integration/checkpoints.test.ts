@@ -2,6 +2,7 @@
 // kernels.
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { objectId, type JobId } from '../lib/ids.ts';
+import { blocksClient } from '../clients/blocks.ts';
 import { queueClient } from '../clients/queue.ts';
 import { failure, unwrap } from '../lib/outcome.ts';
 import { decodeValue } from '../../data/values/decode-value.ts';
@@ -155,6 +156,40 @@ describe.each([
     expect(await value(group, submitter, job)).toBe(chainResultOf({ steps, seed: 7 }));
     expect(computed()).toBe(steps);
   });
+});
+
+it('the next donor loads a paused program while its first state is uploaded', async () => {
+  const chain = { steps: 10, stepMs: 1_000, seed: 7 };
+  const group = new TestGroup({ seed: 'loaded', script: () => chain });
+  const [submitter, donor] = [await group.start('submitter'), await group.start('donor')];
+  await group.donate(donor);
+  await group.joined([submitter, donor], 1);
+  const file = { name: '', type: '', expires: group.clock.wall() + itemMs, segments: [0] };
+  const put = blocksClient.putObject(submitter.kernel.bus, file, { buffers: [Uint8Array.of(0)] });
+  const shared = [{ ...program, object: unwrap(await group.clock.finish(put)).body.id }];
+  const manifest = { ...stoppable, runtime: 'wasi' as const, shared };
+  const job = await group.submit(submitter, 1, [[0, 1]], true, manifest);
+  await group.clock.advance(2_000);
+  const sandbox = scriptedSandbox(group.clock, () => chain, { loadMs: 500 });
+  const second = await group.start('second', { sandbox });
+  await group.donate(second);
+  await group.clock.advance(3_000);
+  const limits = { idleAfterSeconds: 600, whenBusy: 'yield' } as const;
+  await group.clock.finish(donor.kernel.bus.ask(resourcesContract, 'limits', 'update', limits));
+  // The submitter holds a copy, so the upload lasts until its disk responds.
+  const [stall, write] = [
+    group.clock.sleep(1_000),
+    submitter.storage.write.bind(submitter.storage),
+  ];
+  vi.spyOn(submitter.storage, 'write').mockImplementation((...ops) =>
+    stall.then(() => write(...ops)),
+  );
+  donor.input();
+  await group.clock.advance(900);
+  expect([sandbox.opened.length, sandbox.spans.length]).toEqual([1, 0]);
+  await group.clock.advance(400);
+  expect(sandbox.spans).toMatchObject([{ restored: [expect.anything()] }]);
+  expect(await value(group, submitter, job)).toBe(chainResultOf(chain));
 });
 
 it('the next donor builds on the restored state, and does not store it again', async () => {

@@ -178,10 +178,13 @@ export const schedulerContract = contract({
         v.strictObject({ job: jobIdSchema }),
         v.strictObject({ free: v.boolean() }),
       ),
-      /** Asks it to prefetch the sender's latest checkpoint of the item. Replies once it has. */
+      /**
+       * Asks it to load the job's program, and the sender's latest checkpoint of `item`. Replies once
+       * it has.
+       */
       update: operation(
         'member',
-        v.strictObject({ job: jobIdSchema, item: natural }),
+        v.strictObject({ job: jobIdSchema, item: v.optional(natural) }),
         v.strictObject({ ready: v.boolean() }),
       ),
     },

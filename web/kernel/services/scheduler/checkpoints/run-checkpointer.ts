@@ -163,14 +163,14 @@ export class RunCheckpointer {
 
   /**
    * Saves the state of a run that may continue, such as a paused one, and returns whether others
-   * have it. `onIncrement` is called early if it builds on the previous checkpoint.
+   * have it. `onTaken` is told before the upload whether it builds on the previous checkpoint.
    */
-  async handOver(onIncrement?: () => void): Promise<boolean> {
+  async handOver(onTaken?: (isIncrement: boolean) => void): Promise<boolean> {
     if (this.#stopped) return false;
     const progress = this.#progress;
     const { ranMs } = progress;
     const state = await this.#takeState();
-    if (state !== undefined && state.chunks.length > 1) onIncrement?.();
+    if (state !== undefined) onTaken?.(state.chunks.length > 1);
     if (this.#isUnsent(state) && (await this.#handOver(state)))
       progress.sentMs = Math.max(progress.sentMs, ranMs);
     // Counted from its end, or a donor on a slow line would be asked again immediately.

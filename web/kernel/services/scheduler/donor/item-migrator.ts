@@ -7,11 +7,11 @@
 //   3. Repeat while the increments shrink.
 //   4. Stop, save the rest and return the part. The target is notified first.
 //
-// A paused item cannot run meanwhile. Its target fetches the previous checkpoint while the last
-// increment is uploaded.
+// A paused item cannot run meanwhile. While its state is uploaded, the target loads the program, and
+// the previous checkpoint if the state builds on that.
 //
 // Sending the last increment directly would be faster, but would need a recovery path of its own.
-import type { IdentityId, JobId, PeerId, RecordId } from '../../../lib/ids.ts';
+import type { IdentityId, JobId, ObjectId, PeerId, RecordId } from '../../../lib/ids.ts';
 import { slowTransferMsMax } from '../../../limits.ts';
 import { objectsOf } from '../../../protocol/checkpoints/checkpoint.ts';
 import { executorClient } from '../../../clients/executor.ts';
@@ -103,9 +103,10 @@ export class ItemMigrator {
     if (saver === undefined || item === undefined) return;
     const mayMove = mayMigrate(job) && isStoppable(job.manifest);
     const choosing = this.#chooseTarget(part, mayMove ? this.#fastestFirst(job.id) : []);
-    const isSent = await saver.handOver(
-      () => void choosing.then((peer) => peer && this.#prepare(job.id, item, peer)),
-    );
+    const isSent = await saver.handOver((isIncrement) => {
+      const base = isIncrement ? item : undefined;
+      void choosing.then((peer) => peer && this.#prepare(job.id, base, peer));
+    });
     const target = await choosing;
     // The upload may have taken minutes.
     const isWanted = isSent && target !== undefined && (await this.#isFree(job.id, target));
@@ -125,20 +126,25 @@ export class ItemMigrator {
   }
 
   /**
-   * Called on the target: fetches the latest state of the item that `from` has saved. Returns true
-   * once this tab is ready to resume from it.
+   * Called on the target: loads the job's program, and the latest state of the item that `from` has
+   * saved. Returns true once this tab is ready to resume from such a state.
    */
-  async prefetch(job: JobId, item: number, from: IdentityId): Promise<boolean> {
+  async prefetch(job: JobId, item: number | undefined, from: IdentityId): Promise<boolean> {
     if (!this.isFreeFor(job)) return false;
+    const objects = item === undefined ? [] : await this.#latestState(job, item, from);
+    const options = { timeoutMs: slowTransferMsMax };
+    const loaded = await executorClient.prefetchState(this.context, { job, objects }, options);
+    return loaded.ok && objects.length > 0;
+  }
+
+  async #latestState(job: JobId, item: number, from: IdentityId): Promise<ObjectId[]> {
     const options = { timeoutMs: slowTransferMsMax };
     const range: [number, number] = [item, item + 1];
     const found = await queueClient.findCheckpoints(this.context, { job, range }, options);
     const checkpoints = found.ok ? found.value.body.checkpoints : [];
     // A donor without a checkpoint of its own builds on the one that it resumed from.
     const latest = checkpoints.find(({ by }) => by === from) ?? checkpoints[0];
-    if (!latest) return false;
-    const objects = objectsOf(latest);
-    return (await executorClient.prefetchState(this.context, { job, objects }, options)).ok;
+    return latest === undefined ? [] : objectsOf(latest);
   }
 
   /** The item that is being computed, if it saves its state. */
@@ -165,11 +171,15 @@ export class ItemMigrator {
     this.yieldTo(part.record, target, 'moved');
   }
 
+  /** Members that seem to be busy come last, so that a move does not wait for their replies. */
   #fastestFirst(job: JobId): PeerId[] {
     const load = this.tracker.read();
     const { times } = load.job(job);
-    const peers = otherMembers(load).map(({ peer }) => peer);
-    return peers.toSorted((a, b) => times.of(a) - times.of(b));
+    return otherMembers(load)
+      .toSorted(
+        (a, b) => Number(b.idle > 0) - Number(a.idle > 0) || times.of(a.peer) - times.of(b.peer),
+      )
+      .map(({ peer }) => peer);
   }
 
   /** The first free one, if possible not the target of another item. */
@@ -194,7 +204,7 @@ export class ItemMigrator {
   }
 
   /** Returns whether the target has fetched the latest checkpoint. */
-  async #prepare(job: JobId, item: number, peer: PeerId): Promise<boolean> {
+  async #prepare(job: JobId, item: number | undefined, peer: PeerId): Promise<boolean> {
     const options = { peer, timeoutMs: slowTransferMsMax };
     const reply = await schedulerClient.prepareMove(this.context, { job, item }, options);
     return reply.ok && reply.value.body.ready;
