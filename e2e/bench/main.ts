@@ -17,6 +17,7 @@ import { coldStart } from './cold-start.ts';
 import { dask } from './dask.ts';
 import { defaultDonor } from './default-donor.ts';
 import { foreign } from './competing-load.ts';
+import { firstPicture } from './first-picture.ts';
 import { formImports } from './form-imports.ts';
 import { frames } from './frame-latency.ts';
 import { idle } from './idle-cost.ts';
@@ -53,6 +54,7 @@ const figures = [
   'calls',
   'return',
   'killed',
+  'picture',
   'coding',
   'transfer',
   'million',
@@ -131,6 +133,7 @@ try {
   await measure('calls', calling);
   await measure('return', returning);
   await measure('killed', killed);
+  await measure('picture', () => firstPicture(server));
   await measure('coding', coding);
   await measure('transfer', transfer);
   await measure('million', () => million(server));

@@ -20,6 +20,8 @@ export interface AppendPlanInputs
   /** How many of those are unclaimed. */
   readonly waiting: number;
   readonly recent: readonly PartTiming[];
+  /** The size of a part while nothing is measured. Default 1. */
+  readonly unmeasuredItems?: number;
   /** Default `partTargetMs`. */
   readonly partMs?: number;
 }
@@ -53,6 +55,7 @@ export const partsAhead = (workers: number, measured: number) =>
  */
 export function planAppends(inputs: AppendPlanInputs): PlannedPart[] {
   const { batches, waiting, workers, rttMs, recent, partMs, partItemsMin } = inputs;
+  const { unmeasuredItems = 1 } = inputs;
   const ahead = partsAhead(workers, recent.length);
   if (2 * waiting >= ahead) return [];
   const open = uncovered(inputs.undecided, inputs.queued);
@@ -62,7 +65,7 @@ export function planAppends(inputs: AppendPlanInputs): PlannedPart[] {
     let first = range[0];
     while (first < range[1] && waiting + parts.length < ahead) {
       const timed = nextPartSize(recent, remaining, workers, rttMs, partMs);
-      const sized = recent.length === 0 ? timed : Math.max(timed, partItemsMin);
+      const sized = recent.length === 0 ? unmeasuredItems : Math.max(timed, partItemsMin);
       const items = failedBy.length > 0 ? Math.min(sized, retryItems) : sized;
       const end =
         votes === undefined

@@ -9,6 +9,7 @@ import {
 } from '../../../limits.ts';
 import type { JobSummary } from '../../../protocol/contracts/ledger.ts';
 import { isVoted, type InputBatch, type JobInput } from '../../../protocol/jobs/job-manifest.ts';
+import type { GroupLoad, PartLoad } from '../load/group-load.ts';
 import { meanItemMs, totalOf, type PartTiming } from '../load/item-times.ts';
 
 /**
@@ -28,6 +29,7 @@ const normalGrowth = 3;
 const tailRoundTrips = 2;
 const recentTimings = 3;
 const growthTimings = 4;
+const partsPerWorkerUsual = 3;
 
 /**
  * How long the job's parts should take. Every part costs the submitter and each store the same
@@ -70,6 +72,21 @@ export function nextPartSize(
   const target = Math.min(partMs / itemMs, seen.items * growth, recordItemsMax);
   const itemsMin = Math.max(partOverheadMs, tailRoundTrips * rttMs) / itemMs;
   return Math.max(1, Math.floor(Math.min(target, Math.max(share, itemsMin))));
+}
+
+/**
+ * Sizes parts before any result has arrived. A worker has one part that runs, one ahead, and at times
+ * one that it commits. If it has more, its items end faster than they are committed, and a part may
+ * have that many items. With single ones it would mostly wait for its claims.
+ */
+export function itemsPerCommit({ members }: GroupLoad, parts: readonly PartLoad[]): number {
+  const perWorker = members
+    .filter(({ workers }) => workers > 0)
+    .map(({ peer, workers }) => {
+      const short = parts.filter(({ owner, run }) => owner === peer && run === undefined);
+      return Math.floor(short.length / workers);
+    });
+  return Math.max(1, ...perWorker.filter((held) => held > partsPerWorkerUsual));
 }
 
 /**

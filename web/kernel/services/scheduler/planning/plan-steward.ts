@@ -12,7 +12,7 @@ import { rendezvousRank } from '../../../lib/distributed/rendezvous-hashing.ts';
 import type { JobId, PeerId } from '../../../lib/ids.ts';
 import { stewardDelayMs } from '../../../limits.ts';
 import type { JobSummary } from '../../../protocol/contracts/ledger.ts';
-import type { InputBatch } from '../../../protocol/jobs/job-manifest.ts';
+import { isVoted, type InputBatch } from '../../../protocol/jobs/job-manifest.ts';
 import type { Range } from '../../../protocol/schemas.ts';
 import { liveParts, type GroupLoad, type JobLoad } from '../load/group-load.ts';
 import { rangesOf } from '../spans.ts';
@@ -21,7 +21,7 @@ import { allocateMembers } from './allocation.ts';
 import { planAppends } from './append-plan.ts';
 import { planCopies, type LeadingRun } from './copies.ts';
 import { findLaggard } from './laggard.ts';
-import { partMsOf } from './part-sizing.ts';
+import { itemsPerCommit, partMsOf } from './part-sizing.ts';
 
 export interface StewardState {
   readonly summary: JobSummary;
@@ -96,6 +96,7 @@ function missingParts(load: GroupLoad, { summary, batches }: StewardState): Appe
     workers: load.workers,
     rttMs: load.rttMs,
     recent: job.times.recent,
+    unmeasuredItems: isVoted(summary.manifest) ? 1 : itemsPerCommit(load, live),
     partItemsMin: job.partItemsMin,
     partMs: partMsOf(summary, load.workers),
   });
