@@ -6,6 +6,7 @@ import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vit
 import { pythonAssets } from '../../web/dev/build/python-assets.ts';
 import { compiledWheel, fakeWheel } from '../../web/client/sdk/testing/fake-wheel.ts';
 import { readFiles } from '../../web/kernel/lib/encoding/file-values.ts';
+import { ticksPerCall } from './python/reenter-eval-loop.ts';
 import { EngineInNode, unpacked, type TestEngineJob } from './testing/node-worker.ts';
 import { packOf } from './testing/packed-job.ts';
 
@@ -51,6 +52,57 @@ def polls(x):
   const [polls] = await valuesOf(['polls(1 << 30 * 5000)'], before);
   expect(polls).toBeGreaterThan(50);
   expect(polls).toBeLessThan(200);
+});
+
+describe('a long call of the eval loop', () => {
+  const long = 3 * ticksPerCall;
+
+  test('continues in another call, which is never nested further', async () => {
+    const before = `import js
+js.Error.stackTraceLimit = 1_000
+def depth():
+    return js.Error.new().stack.count("wasm-function[3793]")
+def looping(n):
+    for _ in range(n): pass
+    return depth()
+def tree(n):
+    return n and tree(n - 1) + tree(n - 1)
+def recursing(n):
+    return tree(n) + depth()`;
+    const calls = ['looping(0)', `looping(${long})`, 'recursing(0)', 'recursing(17)'];
+    const [short, ...others] = (await valuesOf(calls, before)) as number[];
+    expect(others.map((depth) => depth - short!)).toEqual([1, 0, 1]);
+  });
+
+  test('keeps its values, handlers, generators and remaining depth', async () => {
+    const before = `def room():
+    try: return 1 + room()
+    except RecursionError: return 0
+def numbers(n):
+    for i in range(n):
+        try: yield 1 // (i % 2)
+        except ZeroDivisionError: yield 0
+def wide(n):
+    x = 0
+    for _ in range(n): ${'x += 1; '.repeat(50)}
+    return x
+def failing(n):
+    for i in range(n, -1, -1): 1 / i`;
+    const calls = [
+      `[room()] == [room() for i in range(${long}) if i == ${long - 1}]`,
+      `sum([i for i in numbers(${long})])`,
+      `[7, wide(${long}), 8]`,
+      `sum(wide(${ticksPerCall + 1}) for _ in "ab")`,
+      `failing(${long})`,
+    ];
+    expect(await valuesOf(calls, before)).toEqual([
+      true,
+      long / 2,
+      [7, 50 * long, 8],
+      100 * (ticksPerCall + 1),
+      'ZeroDivisionError: division by zero',
+    ]);
+  });
 });
 
 describe('values', () => {

@@ -16,6 +16,7 @@ import { amalgamate } from './amalgamate.ts';
 import { compileNumpyLibrary, numpyLibrarySources } from './numpy-library.ts';
 import { generateLoops } from './numpy-loop-source.ts';
 import { countDownPolls } from '../../../worker/engines/python/count-down-polls.ts';
+import { reenterEvalLoop } from '../../../worker/engines/python/reenter-eval-loop.ts';
 import { toSparse } from '../../../worker/engines/python/sparse-snapshot.ts';
 import { pythonOptions } from '../../../worker/engines/python/pyodide-options.ts';
 
@@ -37,8 +38,9 @@ LOOPS = ${JSON.stringify(generateLoops().replaced)}`,
     lull_program: await sourceOf('python/program.py'),
   });
   const compiler = await sourceOf('python/compile_library.py');
+  const patches = ['python/count-down-polls.ts', 'python/reenter-eval-loop.ts'].map(sourceOf);
   const [wasm, library] = await Promise.all([
-    cachedFile([await sourceOf('python/count-down-polls.ts')], patchedInterpreter),
+    cachedFile(await Promise.all(patches), patchedInterpreter),
     cachedFile([compiler], () => compiledLibrary(compiler)),
   ]);
   const libraryBytes = await readFile(library);
@@ -99,7 +101,8 @@ async function cachedFile(
 
 async function patchedInterpreter(): Promise<Uint8Array> {
   const wasm = await readFile(resolve('pyodide/pyodide.asm.wasm'));
-  return compressed(countDownPolls(wasm, createHash('sha256').update(wasm).digest('hex')));
+  const sha256 = createHash('sha256').update(wasm).digest('hex');
+  return compressed(reenterEvalLoop(countDownPolls(wasm, sha256)));
 }
 
 async function compiledLibrary(compiler: string): Promise<Uint8Array> {
