@@ -94,3 +94,46 @@ def run(_): return ", ".join(filter(importlib.util.find_spec, sys.stdlib_module_
   expect(modules).toContain('_thread');
   expect(await resolve(`import ${modules}`, [], [])).toEqual([]);
 });
+
+test("a wheel's files are those that Python's own unpacking gives", async () => {
+  const wheel = fakeWheel('odd-1.0-py3-none-any.whl', {
+    'odd/__init__.py': 'def f(): return 1\n',
+    'odd/empty': '',
+    'odd/folder/': '',
+    'odd/__proto__': 'a',
+    'odd/./größe.txt': 'b',
+    'odd/large': Uint8Array.from({ length: 600_000 }, (_, i) => i % 251),
+    'odd/foreign.cpython-312-x86_64-linux-gnu.so': 'no library',
+    'odd/../../outside': '',
+    'odd-1.0.data/data/share/odd.txt': 'c',
+    'copy.zip': 'A later wheel replaces this.',
+  });
+  const copy = fakeWheel('copy-1.0-py3-none-any.whl', {
+    'copy.zip': new Uint8Array(await wheel.arrayBuffer()),
+  });
+  const code = `import inspect, odd, shutil, sys
+from pathlib import Path
+def files(root):
+    return {
+        str(path.relative_to(root)): [path.stat().st_mode, path.is_file() and path.read_bytes()]
+        for path in Path(root).rglob("*")
+    }
+def run(_):
+    site = Path(odd.__file__).parents[1]
+    shutil.unpack_archive(site / "copy.zip", "/tmp/plain")
+    return [
+        files(site / "odd") == files("/tmp/plain/odd"),
+        len(files(site / "odd")),
+        (site.parent / "outside").exists(),
+        Path(sys.prefix, "share/odd.txt").read_text(),
+        inspect.getsource(odd.f),
+    ]`;
+  await open(code, [wheel, copy]);
+  expect(await python.run(0)).toEqual([true, 7, false, 'c', 'def f(): return 1\n']);
+});
+
+test('a damaged wheel is refused', async () => {
+  const bytes = Buffer.from(zipSync({ 'a.py': Buffer.from('x = 1') }, { level: 0 }));
+  bytes.write('x = 2', bytes.indexOf('x = 1'));
+  await expect(open('', [new File([bytes], 'a-1.0-py3-none-any.whl')])).rejects.toThrow('Bad CRC');
+});

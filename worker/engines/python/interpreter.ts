@@ -4,8 +4,8 @@ import type { PyCallable } from 'pyodide/ffi';
 import type { EngineContext } from '../engine.ts';
 import { allowAnyFileName } from './allow-any-file-name.ts';
 import type { BytecodeCache } from './bytecode-cache.ts';
-import { explainInstallError } from './explain-install-error.ts';
 import { FileJournal } from './file-journal.ts';
+import { installPackages } from './install-packages.ts';
 import { linkSystemZones } from './link-system-zones.ts';
 import type { CLibrary } from './local-time.ts';
 import matplotlibBackend from './matplotlib_backend.py?raw';
@@ -17,13 +17,6 @@ interface Internals {
   readonly _module: CLibrary & { readonly HEAP8: Int8Array };
   readonly _api: {
     readonly sitePackages: string;
-    /** What Pyodide's `loadPackage` does with a file that it has fetched. */
-    install(
-      content: Uint8Array,
-      fileName: string,
-      directory: string,
-      metadata: ReadonlyMap<string, string>,
-    ): Promise<void>;
     on_fatal(error: unknown): void;
   };
 }
@@ -73,18 +66,10 @@ export class Interpreter {
     return switcher ? (...args) => switcher.call(call as PyCallable, args) : call;
   }
 
-  async install({ shared, read }: EngineContext, cache: BytecodeCache | undefined): Promise<void> {
-    const { install, sitePackages } = this.#internals._api;
+  async install(context: EngineContext, cache: BytecodeCache | undefined): Promise<void> {
+    const { sitePackages } = this.#internals._api;
     this.python.FS.writeFile(`${sitePackages}/lull_matplotlib.py`, matplotlibBackend);
-    for (const [fileIndex, { role, path, bytes }] of shared.entries()) {
-      if (role !== 'package') continue;
-      // A few packages need a library that is not a wheel.
-      const folder = path.endsWith('.zip') ? '/usr/lib' : sitePackages;
-      const content = await read(fileIndex, 0, bytes);
-      await install(content, path, folder, new Map()).catch((error: unknown) => {
-        throw explainInstallError(error, path);
-      });
-    }
+    await installPackages(this.python, context, sitePackages);
     linkSystemZones(this.python, sitePackages);
     if (cache !== undefined)
       this.#function('lull_cached_imports.cache_imports')(sitePackages, cache);

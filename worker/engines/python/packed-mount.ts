@@ -5,43 +5,21 @@
 import type { PyodideAPI } from 'pyodide';
 import type { ListedFolder } from '../../../web/data/values/pack-listing.ts';
 import type { PackedFile, PackedFiles } from '../../item/packed-files.ts';
+import { fileMode, folderMode, nodeAt, type FileNode, type Read } from './file-nodes.ts';
 import type { StackSwitcher } from './stack-switching.ts';
 import waitOnOpen from './wait_on_open.py?raw';
 
-/** A node of Emscripten's MEMFS. */
-interface FileNode {
-  readonly node_ops: { mknod(parent: FileNode, name: string, mode: number, dev: 0): FileNode };
-  stream_ops: { read: Read };
-  usedBytes: number;
-  /** In ms since 1970. */
-  mtime: number;
-  /** A file's bytes, or a folder's nodes by name. */
-  contents: Uint8Array | Readonly<Record<string, FileNode>>;
-}
-type Read = (
-  stream: { readonly node: FileNode },
-  buffer: Int8Array,
-  offset: number,
-  length: number,
-  position: number,
-) => number;
-
 interface Internals {
   readonly ERRNO_CODES: { readonly EIO: number };
-  readonly FS: {
-    readonly ErrnoError: new (code: number) => Error;
-    analyzePath(path: string): { readonly object: FileNode | null };
-  };
+  readonly FS: { readonly ErrnoError: new (code: number) => Error };
 }
-
-const [folderMode, fileMode] = [0o40777, 0o100666];
 
 export class PackedMount {
   /** The files that were read before they were fetched. */
   readonly missed = new Set<PackedFile>();
   /** How long Python has been suspended. */
   waitedMs = 0;
-  readonly #python: Internals;
+  readonly #python: PyodideAPI & Internals;
   /** The nodes that have no contents of their own. */
   readonly #files = new Map<FileNode | null, PackedFile>();
   #streamOps: FileNode['stream_ops'] | undefined;
@@ -52,8 +30,8 @@ export class PackedMount {
     private readonly elapsed: () => number,
     switcher: StackSwitcher | undefined,
   ) {
-    this.#python = python as unknown as Internals;
-    this.#addFolder(this.#python.FS.analyzePath('.').object!, packed.folders[0]!);
+    this.#python = python as PyodideAPI & Internals;
+    this.#addFolder(nodeAt(python, '.')!, packed.folders[0]!);
     if (switcher === undefined) return;
     const globals = python.toPy({ fetch: (path: string) => this.#fetch(path, switcher) });
     python.runPython(waitOnOpen, { globals });
@@ -64,7 +42,7 @@ export class PackedMount {
    * then, because not every stack can be suspended.
    */
   #fetch(path: string, switcher: StackSwitcher): (() => void) | undefined {
-    const file = this.#files.get(this.#python.FS.analyzePath(path).object);
+    const file = this.#files.get(nodeAt(this.#python, path));
     if (file === undefined || this.packed.isCached(file) || this.missed.has(file)) return undefined;
     this.missed.add(file);
     const began = this.elapsed();
