@@ -1,8 +1,8 @@
 // Tests donors that need minutes for a job's runtime or files, on full kernels.
-import { expect, test } from 'vitest';
+import { expect, test, vi } from 'vitest';
 import { executorClient } from '../../../kernel/clients/executor.ts';
 import { pack } from '../../../kernel/lib/bytes/packed-list.ts';
-import { success, unwrap } from '../../../kernel/lib/outcome.ts';
+import { success, unwrap, type Outcome } from '../../../kernel/lib/outcome.ts';
 import { encodeValue } from '../../../kernel/lib/encoding/value-codec.ts';
 import { scriptedSandbox } from '../../../kernel/testing/scripted-sandbox.ts';
 import { SharedUplink } from '../../../kernel/testing/shared-uplink.ts';
@@ -69,17 +69,25 @@ test('a donor asks for the runtime again only once the job has lost its sandbox'
   ]);
 });
 
-test('a donor reports how much of the shared files it has', async () => {
+test('a donor reports how much of the shared files it has, and gets the runtime meanwhile', async () => {
   const net = await TestNetwork.open('slow files', { groups: 0, size: 2, script: tripleIn(100) });
   const uplink = new SharedUplink(net.clock, 100);
   const { kernel } = await net.join('submitter', false, { transport: (own) => uplink.wrap(own) });
   const segments = [1, 2].map((byte) => new Uint8Array(MiB).fill(byte));
   const settings = { name: 'data', type: '', expires: net.clock.wall() + 30 * 86_400_000 };
   const data = await net.settle(putSegments(kernel.bus, segments, settings));
-  const donor = await net.join('donor', true);
+  const fetchEngine = vi.fn<() => Promise<Outcome<undefined>>>(async () => success(undefined));
+  const sandbox = {
+    ...scriptedSandbox(net.clock, (i) => ({ ms: 100, value: 3 * i })),
+    fetchEngine,
+  };
+  const donor = await net.join('donor', true, { sandbox });
   const job = await net.map(4, { runtime: 'python', checkpoints: false, shared: { data } });
   const loading = () => donor.lull.metrics().running[0]?.loading;
+  await net.eventually(() => loading()?.doneBytes === 0);
+  expect(fetchEngine).not.toHaveBeenCalled();
   await net.eventually(() => loading()?.doneBytes === MiB);
+  expect(fetchEngine).toHaveBeenCalled();
   expect(loading()).toMatchObject({ what: 'files', totalBytes: 2 * MiB });
   expect(await net.settle(job.values())).toEqual(tripled(4));
 });

@@ -10,7 +10,7 @@ import {
   isSpentInterpreter,
   spentByUncaught,
 } from '../../lib/jobs/interpreter-crash.ts';
-import type { Loading } from '../../lib/jobs/activity.ts';
+import type { Loading, Transfer } from '../../lib/jobs/activity.ts';
 import { itemBytesMaxOf } from '../../lib/jobs/item-size.ts';
 import type { JobId, RecordId } from '../../lib/ids.ts';
 import { pausedItemMsMin, sandboxCrashesMax } from '../../limits.ts';
@@ -407,16 +407,23 @@ export class Run {
     this.#slot.releaseSandbox();
   }
 
-  /** Shared files first, so that a job whose files are gone costs no engine. */
+  /**
+   * The engine and the shared files usually come from different machines, so both download at once.
+   * The engine waits for their first bytes, so that a job whose files are gone costs none.
+   */
   async #download(manifest: JobManifest): Promise<void> {
-    const show = (loading: Loading) => this.#showLoading(loading);
-    await this.#slot.unlessStopped(this.deps.fetchAhead(manifest, show));
     // Checking that a held engine is still on disk takes longer than a short part does.
-    const fetching = this.deps.pool.has(this.request.job)
-      ? undefined
-      : this.deps.fetchEngine?.(manifest.runtime, (progress) =>
-          show({ what: 'runtime', ...progress }),
-        );
+    const fetchEngine = (onProgress: (progress: Transfer) => void) =>
+      this.deps.pool.has(this.request.job)
+        ? undefined
+        : this.deps.fetchEngine?.(manifest.runtime, onProgress);
+    let ahead: unknown;
+    const showFiles = (loading: Loading) => {
+      this.#showLoading(loading);
+      if (loading.doneBytes > 0 && !this.#slot.stopped) ahead ??= fetchEngine(() => undefined);
+    };
+    await this.#slot.unlessStopped(this.deps.fetchAhead(manifest, showFiles));
+    const fetching = fetchEngine((progress) => this.#showLoading({ what: 'runtime', ...progress }));
     const engine = fetching && (await this.#slot.unlessStopped(fetching));
     this.#loading = undefined;
     if (engine?.ok === false) throw noSandboxError(engine.fault);
