@@ -119,6 +119,12 @@ describe('one table in many formats', () => {
     }
   });
 
+  it('reads the characters of Windows-1252 that Latin-1 lacks', () => {
+    expect(readText(latin('name,price\nZo\xeb\x92s,5 \x80\n')).rows).toEqual([
+      { name: 'Zoë’s', price: '5 €' },
+    ]);
+  });
+
   it('offers each plausible code page', () => {
     const { questions, rows: read } = readText(latin(text));
     expect(questions).toMatchObject([

@@ -33,15 +33,17 @@ export function guessEncodings(bytes: Uint8Array): EncodingGuess[] {
   const guesses = new Map<string, EncodingGuess>();
   for (const encoding of codePages) {
     const decoder = new TextDecoder(encoding);
-    const read = words.map((word) => decoder.decode(word)).join(', ');
+    // Unless it streams, Node's decoder takes windows-1252 for Latin-1, which has no € and no ’.
+    const decode = (word: Uint8Array) => decoder.decode(word, { stream: true }) + decoder.decode();
+    const read = words.map(decode).join(', ');
     if (!/[\uFFFD\x80-\x9f]/.test(read) && !guesses.has(read))
       guesses.set(read, { encoding, words: read });
   }
   return [...guesses.values()].toSorted((a, b) => oddness(a) - oddness(b));
 }
 
-/** Counts the characters that are unlikely in words: neither letters nor punctuation. */
-const oddness = ({ words }: EncodingGuess) => words.match(/[^\p{L}\p{M}\p{P}\s]/gu)?.length ?? 0;
+/** Counts the characters that are unlikely in words: neither letters, punctuation nor a price's €. */
+const oddness = ({ words }: EncodingGuess) => words.match(/[^\p{L}\p{M}\p{P}\s€]|€\p{L}/gu)?.length ?? 0;
 
 /** Words that show what the code pages disagree about. */
 function wordsWithNewBytes(bytes: Uint8Array): Uint8Array[] {
