@@ -23,8 +23,7 @@ import { usage } from './commands/usage.ts';
 import { open } from './commands/open.ts';
 import { version } from '../client/node/version.ts';
 import { expandWildcards } from './input/expand-wildcards.ts';
-import { variableNames } from '../client/node/variable-names.ts';
-import { noticeUnknown } from '../client/sdk/option-names.ts';
+import { noticeMisspeltVariables } from '../client/node/variable-names.ts';
 
 const sections = {
   Jobs: [map, run, ...jobCommands, open, ...storageCommands, usage, prepare, rows],
@@ -84,7 +83,7 @@ export function parseArguments(
   warn: (message: string) => void = () => undefined,
   platform = process.platform,
 ): Command {
-  noticeUnknown(env, variableNames, warn);
+  noticeMisspeltVariables(env, warn);
   // What follows ::: may look like an option.
   const listsAt = argv.findIndex(isListSeparator);
   const [head, lists] = listsAt < 0 ? [argv, []] : [argv.slice(0, listsAt), argv.slice(listsAt)];

@@ -41,11 +41,8 @@ export interface ResultsInput<Value = unknown> {
   readonly failed?: 'refuse' | 'skip';
 }
 
-/** Beside another form, `results` is an unknown option, which earlier releases ignored. */
 export const isResultsInput = (inputs: unknown): inputs is ResultsInput =>
-  isObject(inputs) &&
-  'results' in inputs &&
-  !['job', 'range', 'items', 'lines', 'chunks', 'table', 'files'].some((form) => form in inputs);
+  isObject(inputs) && 'results' in inputs;
 
 export type Inputs =
   | EarlierInput

@@ -2,6 +2,7 @@
 // (embed/request-schemas.ts), how often (rate-limits.ts), and on which jobs (own-jobs-guard.ts).
 // The page cannot donate, change limits, or see the jobs of other identities.
 import { appMethods } from '../api/app-methods.ts';
+import { isEarlierInput, isResultsInput } from '../api/data.ts';
 import { jobMethods, type JobMethod } from '../api/job-methods.ts';
 import { evictOldest } from '../../kernel/lib/collections/evict-oldest.ts';
 import { TokenBucket } from '../../kernel/lib/async/token-bucket.ts';
@@ -9,21 +10,17 @@ import type { Cancel, Clock } from '../../kernel/platform.ts';
 import type { App, AppSource, HostOptions } from '../api/app-types.ts';
 import { statementsTrackerKey } from '../../kernel/protocol/contracts/usage.ts';
 import { wakeTabs } from '../sdk/host/waking-bus.ts';
+import type { UsageOptions } from '../api/usage-types.ts';
+import { checkOptions } from '../sdk/argument-checks.ts';
 import { LullError } from '../sdk/errors.ts';
-import { type StateUpdate, type ToPage, type WireFault } from '../sdk/remote/port-protocol.ts';
+import type { SentList, StateUpdate, ToPage, WireFault } from '../sdk/remote/port-protocol.ts';
 import type { Semaphore } from '../../kernel/runtime/semaphore.ts';
 import { callSemaphore } from '../sdk/lib/call-semaphore.ts';
 import type { Inputs, Job, JobSpec, ObjectRef, PutOptions } from '../api/types.ts';
 import { defaultEmbedLimits, type EmbedLimits } from './rate-limits.ts';
 import { StateMirror, toSentJob } from './state-mirror.ts';
 import { OwnJobs } from './own-jobs-guard.ts';
-import {
-  argsOf,
-  parseFrame,
-  type ArgsOf,
-  type EmbedFrame,
-  type WireInputs,
-} from './request-schemas.ts';
+import { argsOf, parseFrame, type ArgsOf, type EmbedFrame } from './request-schemas.ts';
 import { ResultStream } from './result-stream.ts';
 import type { Analyzer } from '../sdk/functions/analysis-types.ts';
 import { jobFeed, type LocalLull } from '../sdk/jobs/job-feed.ts';
@@ -263,7 +260,7 @@ export class EmbedHost {
       case 'findPeers':
         return this.#lull.findPeers();
       case 'roster':
-        return this.#lull.roster(...argsOf(method, args));
+        return this.#lull.roster(args[0] as string | undefined);
       case 'services':
         return this.#lull.services(...argsOf(method, args));
       case 'request':
@@ -296,7 +293,7 @@ export class EmbedHost {
         return this.#takeValues(list, values, last);
       }
       case 'find': {
-        const job = await this.#lull.find(argsOf(method, args)[0]);
+        const job = await this.#lull.find(args[0] as string);
         if (!this.#jobs.admit(job))
           throw new LullError(
             'refused',
@@ -304,24 +301,21 @@ export class EmbedHost {
           );
         return { ...toSentJob(this.#jobs.mirrored(job)), args: job.args };
       }
-      case 'put': {
-        const [data, options] = argsOf(method, args);
-        return this.#lull.put(data, { ...(options as PutOptions), signal, onProgress });
-      }
-      case 'get': {
-        const [ref] = argsOf(method, args);
-        return this.#lull.get(ref as ObjectRef | string, { signal, onProgress });
-      }
+      case 'put':
+        return this.#lull.put(args[0] as Blob, { ...(args[1] as PutOptions), signal, onProgress });
+      case 'get':
+        return this.#lull.get(args[0] as ObjectRef, { signal, onProgress });
       case 'deleteFile':
-        return this.#lull.deleteFile(argsOf(method, args)[0] as ObjectRef | string);
+        return this.#lull.deleteFile(args[0] as ObjectRef);
       case 'isSoleCopy':
         return isSoleCopy(this.options.kernel.bus(), argsOf(method, args)[0]);
       case 'storage':
         return this.#lull.storage();
       case 'usage': {
         const { identity } = this.#lull.self;
-        const [options] = argsOf(method, args);
-        if ((options.submitter ?? identity) !== identity)
+        const options = args[0] as UsageOptions | undefined;
+        checkOptions(options);
+        if ((options?.submitter ?? identity) !== identity)
           throw new LullError('refused', 'This client cannot read the usage of other identities.');
         // The client may be new here, while its jobs are in other groups or on dormant tabs.
         await this.#lull.findJobs();
@@ -342,7 +336,6 @@ export class EmbedHost {
     const app = this.#apps.get(key) ?? this.#lull.app(id, { credential });
     evictOldest(this.#apps.set(key, app), appHandlesMax);
     if (appMethods[method].costly) await this.#throttle(this.#costlyRate);
-    if (method === 'configure') argsOf('app.configure', args);
     if (method !== 'upgrade') return Reflect.apply(app[method], app, args) as unknown;
     const [code, options] = argsOf('app.upgrade', args);
     return app.upgrade(code as AppSource, { ...(options as HostOptions), onStatus });
@@ -352,7 +345,7 @@ export class EmbedHost {
     if (key === null)
       throw new LullError('malformed', `The call to ${method} does not specify a job.`);
     const job = this.#jobs.of(key);
-    if (method === 'append') return job.append(this.#inputsOf(argsOf(method, args)[0]));
+    if (method === 'append') return job.append(this.#inputsOf(args[0]));
     if (jobMethods[method].paged) argsOf('page', args);
     return Reflect.apply(job[method], job, args) as unknown;
   }
@@ -397,16 +390,17 @@ export class EmbedHost {
     list.whole = last;
   }
 
-  /** A list is used once. */
-  #inputsOf(inputs: WireInputs): Inputs {
+  /** Takes a list that was sent ahead, which is used once. The SDK validates other inputs. */
+  #inputsOf(inputs: unknown): Inputs {
     // Its own job would show the page the results or the input of another identity.
-    if ('results' in inputs) this.#jobs.of(inputs.results);
-    if ('job' in inputs) this.#jobs.of(inputs.job);
-    if (!('list' in inputs)) return inputs as Inputs;
-    const list = this.#lists.get(inputs.list);
+    if (isResultsInput(inputs)) this.#jobs.of(inputs.results as string);
+    if (isEarlierInput(inputs)) this.#jobs.of(inputs.job);
+    const { list: number } = Object(inputs) as Partial<SentList>;
+    if (number === undefined) return inputs as Inputs;
+    const list = this.#lists.get(number);
     if (list === undefined || !list.whole)
       throw new LullError('bad-input', 'The input list is missing, incomplete or already used.');
-    this.#lists.delete(inputs.list);
+    this.#lists.delete(number);
     this.#listValues -= list.values.length;
     return { items: handOver(list.values) };
   }

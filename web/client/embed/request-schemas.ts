@@ -1,12 +1,9 @@
-// Schemas for the requests of an embedding page. The page is untrusted, and invalid requests never
-// reach the public API.
+// Schemas for the requests of an embedding page, which is untrusted. They cover the port's own
+// frames and limits. The public API checks its arguments itself, as it does for any untyped code.
 import * as v from 'valibot';
 import { appMethods, type AppMethod } from '../api/app-methods.ts';
-import { appSettings, hostOptions } from '../api/app-spec.ts';
-import { invalidInputsMessage } from '../api/data.ts';
 import { jobMethods, type JobMethod } from '../api/job-methods.ts';
 import { pageItemsMax } from '../api/method.ts';
-import { isObject, strictOptions, type Options } from '../api/option.ts';
 import {
   bytes,
   listOf,
@@ -17,7 +14,6 @@ import {
   text,
 } from '../../kernel/protocol/schemas.ts';
 import { netMethods, resultsPerPullMax, valuesPerMessageMax } from '../sdk/remote/port-protocol.ts';
-import { tableOptionsEntries } from '../sdk/inputs/table-input.ts';
 import { callTimeoutMsMax, codeBytesMax, userValueBytesMax } from '../../kernel/limits.ts';
 import { badInput } from '../sdk/errors.ts';
 import { publicResourcesSchema } from '../../kernel/protocol/contracts/kernel.ts';
@@ -74,73 +70,20 @@ export function parseFrame(data: unknown): EmbedFrame | undefined {
   return parsed.success ? parsed.output : undefined;
 }
 
-const objectRefSchema = v.strictObject({
-  object: objectIdSchema,
-  size: natural,
-  name: text(200),
-  type: text(100),
-  /** Returned by `put`; accepted and ignored here. */
-  copies: v.optional(natural),
-});
-
-const fileSchema = v.union([v.instance(Blob), objectRefSchema]);
-
-/**
- * As in the public API, except that a list is sent beforehand in chunks and referenced by its
- * number.
- */
-const plainInputsSchema = v.union(
-  [
-    v.strictObject({ list: positive }),
-    v.strictObject({ range: v.strictTuple([v.number(), v.number()]) }),
-    v.strictObject({ lines: fileSchema }),
-    v.strictObject({ job: v.string(), failed: v.exactOptional(v.boolean()) }),
-    v.strictObject({ results: v.string(), failed: v.optional(v.picklist(['refuse', 'skip'])) }),
-    v.strictObject({ chunks: fileSchema, bytes: v.number() }),
-  ],
-  invalidInputsMessage,
-);
-const tableSchema = strictOptions({
-  table: v.union([v.instance(Blob), v.string(), objectRefSchema], invalidInputsMessage),
-  ...tableOptionsEntries,
-});
-/** A union would not say which of a table's options is wrong. */
-const inputsSchema = v.lazy((raw) =>
-  isObject(raw) && 'table' in raw ? tableSchema : plainInputsSchema,
-);
-export type WireInputs = v.InferOutput<typeof inputsSchema>;
-
+const objectRefSchema = v.looseObject({ object: objectIdSchema });
 const codeSchema = v.union(
   [text(codeBytesMax), objectRefSchema],
   'The code must be the source of an ES module, or a stored object that contains one.',
 );
 
 const nothing = v.strictTuple([]);
-const oneObject = v.strictTuple([
-  v.union(
-    [text(100), objectRefSchema],
-    'Expected an object id, or the reference that put() returned.',
-  ),
-]);
-const putOptions = strictOptions({
-  name: v.optional(text(200)),
-  type: v.optional(text(100)),
-  expiresAt: v.optional(v.date()),
-});
-
-/** Refuses unknown names. The public API checks the values. */
-const namesOf = (options: Options) =>
-  strictOptions(
-    Object.fromEntries(Object.keys(options).map((name) => [name, v.optional(v.any())])),
-  );
-const appImage = v.strictTuple([codeSchema, namesOf(hostOptions)]);
+const appImage = v.strictTuple([codeSchema, v.looseObject({})]);
 
 /**
  * The arguments that the public API does not check itself. Donation, limits and the user's settings
  * cannot be called at all.
  */
 const argsSchemas = {
-  append: v.strictTuple([inputsSchema]),
   page: v.strictTuple([
     natural,
     v.pipe(
@@ -148,22 +91,10 @@ const argsSchemas = {
       v.maxValue(pageItemsMax, `At most ${pageItemsMax} items can be read per call.`),
     ),
   ]),
-  start: v.strictTuple([positive, v.looseObject({ inputs: inputsSchema })]),
+  start: v.strictTuple([positive, v.looseObject({})]),
   /** A list's number, its next values, and whether they are the last. */
   values: v.strictTuple([positive, listOf(v.any(), valuesPerMessageMax), v.boolean()]),
-  find: v.strictTuple([v.string()]),
-  put: v.strictTuple([
-    v.union(
-      [v.instance(Blob), v.instance(Uint8Array), v.string()],
-      'The data must be bytes, a Blob or a string.',
-    ),
-    putOptions,
-  ]),
-  get: oneObject,
-  deleteFile: oneObject,
   isSoleCopy: v.strictTuple([objectIdSchema]),
-  /** The options are checked where they are used. */
-  usage: v.strictTuple([v.record(v.string(), v.unknown())]),
   analyze: v.strictTuple([
     v.strictObject({
       code: text(codeBytesMax),
@@ -180,9 +111,7 @@ const argsSchemas = {
     listOf(v.unknown(), 2),
   ]),
   'app.upgrade': appImage,
-  'app.configure': v.strictTuple([namesOf(appSettings)]),
   exportIdentity: nothing,
-  roster: v.strictTuple([v.optional(text(64))]),
   services: v.strictTuple([v.union([v.literal('self'), peerIdSchema])]),
   request: v.strictTuple([
     v.strictObject({

@@ -46,10 +46,7 @@ it.each([
 it('validates each argument, and reports which is wrong', () => {
   expect(argsOf('page', [0, 10])).toEqual([0, 10]);
   expect(() => argsOf('page', [0, 1e9])).toThrow('At most 2000 items');
-  expect(() => argsOf('start', [1, { name: 'x', code: 'y', inputs: { list: 'first' } }])).toThrow(
-    'start (inputs',
-  );
-  expect(() => argsOf('put', [5, {}])).toThrow('must be bytes, a Blob or a string');
+  expect(() => argsOf('values', [1, 'text', true])).toThrow('values: ');
 });
 
 async function* resultsOf(count: number, value: unknown): AsyncGenerator<Result, void> {

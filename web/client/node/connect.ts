@@ -21,8 +21,8 @@ import { reduceRunner } from './reduce.ts';
 import { findSharedSite, sharedSiteNotice } from './shared-site.ts';
 import { defaultSiteUrl, networkOf, parseSiteUrl, siteFetch } from './site.ts';
 import { outerNamesOf } from './outer-names.ts';
-import { namesOf, noticeUnknown, optionNames } from '../sdk/option-names.ts';
-import { variableNames } from './variable-names.ts';
+import { namesOf, refuseUnknown, optionNames } from '../sdk/option-names.ts';
+import { noticeMisspeltVariables } from './variable-names.ts';
 import { checkConnectOptions, establish } from '../sdk/remote/establish.ts';
 import type { ListedPackage } from '../../data/values/python/pyodide-lock-file.ts';
 import { deferred } from '../sdk/lib/deferred.ts';
@@ -69,19 +69,16 @@ export interface NodeNet extends Omit<Net, 'close'>, Handover {
   pythonVersions(): Promise<string[]>;
 }
 
-const connectNames = {
+const connectNames = [
   ...optionNames.connect,
-  known: [
-    ...optionNames.connect.known,
-    ...namesOf<Omit<NodeConnectOptions, keyof ConnectOptions>>({
-      local: true,
-      embed: true,
-      embeddedFolder: true,
-      onNotice: true,
-      onWait: true,
-    }),
-  ],
-};
+  ...namesOf<Omit<NodeConnectOptions, keyof ConnectOptions>>({
+    local: true,
+    embed: true,
+    embeddedFolder: true,
+    onNotice: true,
+    onWait: true,
+  }),
+];
 const printNotice = (message: string) => console.error(`lull: ${message}`);
 
 /** A program may await hundreds of jobs, which all stall for the same reason. */
@@ -103,9 +100,9 @@ type Cleanups = (() => Promise<void>)[];
  * @throws LullError 'bad-input' for invalid arguments; 'unreachable' if no site responds in time
  */
 export async function connect(url?: string | URL, options?: NodeConnectOptions): Promise<NodeNet> {
+  refuseUnknown(options, connectNames);
   const warn = options?.onNotice ?? printNotice;
-  noticeUnknown(options, connectNames, warn);
-  noticeUnknown(process.env, variableNames, warn);
+  noticeMisspeltVariables(process.env, warn);
   checkConnectOptions(options);
   const cleanups: Cleanups = [];
   let cleaning: Promise<void> | undefined;

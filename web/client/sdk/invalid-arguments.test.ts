@@ -148,24 +148,17 @@ describe('an unknown option', () => {
     expect(lull.apps()).toEqual([]);
   });
 
-  it('otherwise gets one warning, and the call works as before', async () => {
-    const { group, untyped } = await alone();
-    const warn = vi.spyOn(console, 'warn').mockImplementation(() => undefined);
-    await group.clock.finish(untyped.put('a', { nmae: 'a' }));
-    const ref = await group.clock.finish(untyped.put('b', { nmae: 'b', other: undefined }));
-    await group.clock.finish(untyped.get(ref, { onprogress: fn }));
-    await group.clock.finish(untyped.map(fn, { range: [0, 4], step: 2 }).ready);
-    expect(warn.mock.calls.flat()).toEqual([
-      'Lull: Unknown option "nmae". Did you mean "name"?',
-      'Lull: Unknown option "onprogress". Did you mean "onProgress"?',
-      expect.stringContaining('Unknown option "step". Known: items, range'),
-    ]);
-    warn.mockRestore();
-  });
-
   const signal = AbortSignal.abort();
   it.each<[string, string, string, (lull: Lull, options: object) => unknown]>([
     ['connect', 'timeout', 'timeoutMs', (_, o) => connect('http://localhost', { ...o, signal })],
+    ['put', 'nmae', 'name', (lull, o) => lull.put('a', o)],
+    ['get', 'onprogress', 'onProgress', (lull, o) => lull.get('a', o)],
+    [
+      'map',
+      'byte',
+      'bytes',
+      (lull, o) => lull.map(fn, { chunks: new Blob(['a']), ...o } as never).ready,
+    ],
     ['app', 'credentials', 'credential', (lull, o) => lull.app('a'.repeat(64), o)],
     ['donate', 'finsh', 'finish', (lull, o) => lull.donate(false, undefined, o)],
     [
@@ -175,13 +168,13 @@ describe('an unknown option', () => {
       (lull, o) => lull.map(fn, []).stream(o)[Symbol.asyncIterator]().next(),
     ],
     ['reduced', 'acknowlege', 'acknowledge', (lull, o) => lull.map(fn, []).reduced(o)],
-  ])('is noticed by %s', async (_, slip, meant, call) => {
+  ])('is refused by %s', async (_, slip, meant, call) => {
     const { group, lull } = await alone();
-    using warn = vi.spyOn(console, 'warn').mockImplementation(() => undefined);
     vi.stubGlobal('document', {});
     onTestFinished(() => void vi.unstubAllGlobals());
-    // The warning comes first, so the call need not succeed.
-    await group.clock.finish(Promise.allSettled([call(lull, { [slip]: true })]));
-    expect(warn).toHaveBeenCalledWith(`Lull: Unknown option "${slip}". Did you mean "${meant}"?`);
+    const calling = async () => call(lull, { [slip]: true });
+    await expect(group.clock.finish(calling())).rejects.toThrow(
+      `Unknown option "${slip}". Did you mean "${meant}"?`,
+    );
   });
 });

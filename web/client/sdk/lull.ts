@@ -34,7 +34,7 @@ import type { Lull } from '../api/types.ts';
 import { wrap } from './submit/wrap.ts';
 import type { Analyzer } from './functions/analysis-types.ts';
 import { Preflight } from './functions/preflight.ts';
-import { noticeUnknown, optionNames, refuseUnknown } from './option-names.ts';
+import { optionNames, refuseUnknown } from './option-names.ts';
 import { jobFeed, type LocalLull } from './jobs/job-feed.ts';
 import { findRetentionRecords } from './release/retention-records.ts';
 import { kernelBackend } from './services/kernel-backend.ts';
@@ -87,7 +87,7 @@ export function createLull(host: KernelHost, analyze?: Analyzer): LocalLull {
 
   const find = async (id: string): Promise<JobHandle> => {
     await waitForMembers();
-    if (!isHex64(id)) throw badInput('A job id must be 64 hex digits.');
+    if (typeof id !== 'string' || !isHex64(id)) throw badInput('A job id must be 64 hex digits.');
     // The job may be in the local store, which takes a while to load if it has very many jobs.
     while (!jobs.isLoaded && host.clock.now() - createdAt < ledgerLoadMsMax)
       await jobs.nextChange(ledgerLoadPollMs);
@@ -119,7 +119,7 @@ export function createLull(host: KernelHost, analyze?: Analyzer): LocalLull {
       };
     },
     async donate(on, limits, options) {
-      noticeUnknown(options, optionNames.donate);
+      refuseUnknown(options, optionNames.donate);
       refuseUnknown(limits, Object.keys(limitsSchema.entries));
       await host.started;
       if (limits !== undefined)
@@ -175,7 +175,7 @@ export function createLull(host: KernelHost, analyze?: Analyzer): LocalLull {
     find: jobs.find,
     async put(given, options) {
       const data = snapshot(given);
-      noticeUnknown(options, optionNames.put);
+      refuseUnknown(options, optionNames.put);
       await host.started;
       return puts.run(async () => {
         const stored = await kernel.retryOnRestart(() => uploadFile(host, data, options));
@@ -189,7 +189,7 @@ export function createLull(host: KernelHost, analyze?: Analyzer): LocalLull {
       });
     },
     async get(ref, options) {
-      noticeUnknown(options, optionNames.get);
+      refuseUnknown(options, optionNames.get);
       await waitForMembers();
       return gets.run(() =>
         kernel

@@ -13,7 +13,7 @@ export interface NameRules {
 
 export interface UnknownName {
   readonly message: string;
-  /** It must be refused. Others get a warning, because programs may rely on their being ignored. */
+  /** It must be refused even in the environment, where other names only get a warning. */
   readonly exposes: boolean;
 }
 

@@ -39,7 +39,7 @@ import { appFindings } from '../status/anomaly-findings.ts';
 import type { KernelHost } from '../host/kernel-host.ts';
 import { usageClient } from '../../../kernel/clients/usage.ts';
 import type { Preflight } from '../functions/preflight.ts';
-import { noticeUnknown, optionNames } from '../option-names.ts';
+import { checkAppTarget } from './check-app-target.ts';
 import { upgradeOptions } from '../../api/app-spec.ts';
 import { decodeArgs } from '../lib/decode-args.ts';
 import { snapshot } from '../lib/snapshot.ts';
@@ -154,8 +154,7 @@ export function createApps(host: KernelHost, preflight: Preflight): Apps {
       return appOf(app) as App<never>;
     },
     app(id, options) {
-      noticeUnknown(options, optionNames.app);
-      if (!isHex64(id)) throw badInput('An app id must be 64 hex digits.');
+      checkAppTarget(id, options);
       return appOf(id, options?.credential);
     },
     apps,

@@ -43,7 +43,7 @@ import {
 } from '../runtimes/make-programs-stoppable.ts';
 import type { ObjectRef } from '../../api/types.ts';
 import type { Preflight } from '../functions/preflight.ts';
-import { accessNames, noticeUnknown } from '../option-names.ts';
+import { refuseUnknown } from '../option-names.ts';
 
 const defaults = { replicas: 3, callMs: 10_000, access: 'invited' } as const;
 
@@ -126,12 +126,7 @@ export function checkedAppSettings(
   others: readonly string[] = [],
 ): Partial<Pick<AppManifest, Exclude<keyof AppSettings, 'layers'>>> {
   checkOptions(raw);
-  // Under any name, this value asks for a restriction.
-  const inviting = Object.keys(raw).filter((name) => Reflect.get(raw, name) === 'invited');
-  noticeUnknown(raw, {
-    known: [...new Set([...Object.keys(appSettings), ...others])],
-    protective: raw.access === undefined ? [...accessNames, ...inviting] : [],
-  });
+  refuseUnknown(raw, [...new Set([...Object.keys(appSettings), ...others])]);
   for (const [setting, option] of Object.entries(appSettings)) {
     const value: unknown = Reflect.get(raw, setting);
     if (value !== undefined) checkValue(setting, option, value);
@@ -152,7 +147,7 @@ function encodedArgs(args: unknown): Uint8Array {
     const encoded = encodeValue(args);
     if (encoded.length <= appArgsBytesMax) return encoded;
   } catch (error) {
-    throw cannotSend('"args"', error);
+    throw cannotSend('The arguments', error);
   }
   throw badInput(
     `"args" must be at most ${appArgsBytesMax / 1024} KiB. Pass larger data as a shared file.`,

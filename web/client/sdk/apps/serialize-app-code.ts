@@ -6,7 +6,7 @@ import { expressionOf } from '../functions/serialize-function.ts';
 import type { Preflight } from '../functions/preflight.ts';
 import { isObjectRef } from '../inputs/list-shared-files.ts';
 import type { ObjectRef } from '../../api/types.ts';
-import { noticeUnknown, optionNames } from '../option-names.ts';
+import { optionNames, refuseUnknown } from '../option-names.ts';
 
 /** Turns functions into a checked module, and leaves other code as it is. @throws LullError 'bad-input' */
 export async function linkedAppCode(
@@ -36,9 +36,9 @@ function appSourceOf(code: unknown): string {
     throw badInput(
       'An app must be a function (call, state) => result, an object with onCall, or module source.',
     );
-  noticeUnknown(parts, optionNames.appCode);
+  refuseUnknown(parts, optionNames.appCode, 'app function');
   return Object.entries(parts)
-    .filter(([name, fn]) => optionNames.appCode.known.includes(name) && typeof fn === 'function')
+    .filter(([, fn]) => typeof fn === 'function')
     .map(([name, fn]) => `export const ${name} = ${expressionOf(fn as () => unknown)};`)
     .join('\n');
 }

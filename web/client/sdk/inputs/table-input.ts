@@ -11,8 +11,6 @@ import { objectIdOf } from '../storage/put-get-objects.ts';
 import type { Inputs, ObjectRef } from '../../api/types.ts';
 import { strictOptions } from '../../api/option.ts';
 
-/** Re-exported for web/client/embed, which may not import web/data/text. */
-export { tableOptionsEntries };
 const optionsSchema = strictOptions(tableOptionsEntries);
 
 /** @throws LullError 'bad-input' for invalid options, or a table that is neither text nor a file */

@@ -42,7 +42,7 @@ import { nextPageBytes, tablePageBytes } from './page-size.ts';
 import { readTableInput } from './table-input.ts';
 import { unsendableItem } from './unsendable-item.ts';
 import type { Inputs, ObjectRef } from '../../api/types.ts';
-import { noticeUnknown, optionNames } from '../option-names.ts';
+import { checkInputNames } from './input-forms.ts';
 
 export interface UploadedInput {
   readonly input: JobInput;
@@ -113,10 +113,10 @@ export async function uploadInputs(
 ): Promise<UploadedInput> {
   const raw: unknown = inputs;
   if (typeof raw !== 'object' || raw === null) throw badInput(invalidInputsMessage);
-  if (!('table' in inputs) && !(Symbol.iterator in inputs))
-    noticeUnknown(inputs, optionNames.inputs);
+  checkInputNames(inputs);
   if ('range' in inputs) {
-    if (!Array.isArray(inputs.range)) throw badInput(invalidInputsMessage);
+    if (!Array.isArray(inputs.range) || inputs.range.length > 2)
+      throw badInput(invalidInputsMessage);
     const [first, end] = inputs.range;
     if (upload.mayBeEmpty === true && first === end) return noInput;
     if (!Number.isSafeInteger(first) || !Number.isSafeInteger(end) || end <= first)

@@ -8,7 +8,7 @@ import { portVersion, type WindowMessage } from './port-protocol.ts';
 import { runReduce } from './reduce-worker.ts';
 import { createPortConnection } from './remote-net.ts';
 import { unreachableHint } from './unreachable-hint.ts';
-import { noticeUnknown, optionNames } from '../option-names.ts';
+import { refuseUnknown, optionNames } from '../option-names.ts';
 import { asyncDispose } from '../lib/disposal.ts';
 import { checkConnectOptions } from './establish.ts';
 import { SharedConnections, type OpenedConnection } from './shared-connection.ts';
@@ -28,7 +28,7 @@ export async function connect(url?: string | URL, options?: ConnectOptions): Pro
   if (typeof document === 'undefined')
     throw new LullError('refused', 'This module needs a page. In Node, import the package "lull".');
   const { site, network } = addressOf(url);
-  noticeUnknown(options, optionNames.connect);
+  refuseUnknown(options, optionNames.connect);
   checkConnectOptions(options);
   const identity = options?.identity ?? null;
   if (site === location.origin && identity === null && network === null && 'lull' in globalThis)

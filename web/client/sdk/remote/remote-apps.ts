@@ -2,17 +2,15 @@
 // everything else.
 import { localSettings } from '../../../data/values/local-settings.ts';
 import { appMethods, type AppMethod, type AppMethods } from '../../api/app-methods.ts';
-import { isHex64 } from '../../../kernel/lib/ids.ts';
 import { linkedAppCode } from '../apps/serialize-app-code.ts';
 import { pipelineCalls } from '../apps/pipeline-calls.ts';
 import type { App, AppInfo, Apps, AppSource, HostOptions } from '../../api/app-types.ts';
-import { badInput } from '../errors.ts';
 import { checkOptions } from '../argument-checks.ts';
 import { refuseUnsendable } from '../inputs/unsendable-item.ts';
 import { snapshot } from '../lib/snapshot.ts';
 import type { PortCalls } from './port-calls.ts';
 import type { Preflight } from '../functions/preflight.ts';
-import { noticeUnknown, optionNames } from '../option-names.ts';
+import { checkAppTarget } from '../apps/check-app-target.ts';
 
 /** `take` receives the list of apps from each state update. */
 export function remoteApps(
@@ -27,9 +25,7 @@ export function remoteApps(
   const alive = () => infos.filter(({ ended }) => !ended);
 
   const app: Apps['app'] = (id, options) => {
-    if (!isHex64(id)) throw badInput('An app id must be 64 hex digits.');
-    checkOptions(options);
-    noticeUnknown(options, optionNames.app);
+    checkAppTarget(id, options);
     const target = { id, credential: options?.credential };
     const request = async (
       method: AppMethod,
@@ -37,6 +33,7 @@ export function remoteApps(
       onStatus?: HostOptions['onStatus'],
     ) => {
       if (method === 'call') refuseUnsendable(args[0], 'The call');
+      if (method === 'configure') refuseUnsendable(Object(args[0]).args, 'The arguments');
       return calls.call('app', [target, method, snapshot(args)], { onStatus });
     };
     const forwarded = Object.fromEntries(

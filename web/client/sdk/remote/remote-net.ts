@@ -23,12 +23,12 @@ import { RemoteJob, type ReduceRunner, type SentInputs, type WaitListener } from
 import type { Analysis } from '../functions/analysis-types.ts';
 import { moduleFileOf, type ModuleBundler } from '../functions/module-file.ts';
 import { Preflight, type OuterNames } from '../functions/preflight.ts';
-import { noticeUnknown, optionNames } from '../option-names.ts';
+import { optionNames, refuseUnknown } from '../option-names.ts';
 import { noProgress } from '../jobs/job-snapshot.ts';
 import type { IdentityId } from '../../../kernel/lib/ids.ts';
 import { isResultsInput, type ResultsInput } from '../../api/data.ts';
 import { waitForEarlierJob, type Waiter } from '../inputs/earlier-job.ts';
-import { listOf } from '../inputs/input-forms.ts';
+import { checkInputNames, listOf } from '../inputs/input-forms.ts';
 import { SoleCopies } from './sole-copies.ts';
 import { jobLifeMsDefault } from '../../../kernel/limits.ts';
 import { createServices } from '../services/services-api.ts';
@@ -149,16 +149,16 @@ export function createPortConnection(port: Port, site: string, hooks: Connection
   }
 
   async function sendInputs(inputs: Inputs): Promise<SentInputs> {
+    checkInputNames(inputs);
     const raw: unknown = inputs;
     if (typeof raw === 'object' && raw !== null && 'files' in inputs)
       return sendInputs({ items: filesAsItems(inputs.files) });
     // The frame uses only jobs that this client has, or may find.
-    const { job: earlier } = Object(raw) as { job?: unknown };
-    if (typeof earlier === 'string' && !net.job(earlier)) await net.find(earlier);
+    const { job: earlier } = Object(raw) as { job?: string };
+    if (earlier !== undefined && !net.job(earlier)) await net.find(earlier);
     const items = listOf(inputs);
     // The frame rejects invalid inputs, with the proper message.
     if (items === undefined) return inputs as SentInputs;
-    noticeUnknown(inputs, optionNames.inputs);
     const list = nextList++;
     let at = 0;
     do {
@@ -300,7 +300,7 @@ export function createPortConnection(port: Port, site: string, hooks: Connection
       return stored;
     },
     async get(ref, raw) {
-      noticeUnknown(raw, optionNames.get);
+      refuseUnknown(raw, optionNames.get);
       checkOptions(raw);
       soleCopies.markFilesUsed();
       return request('get', [ref], { signal: raw?.signal, onProgress: raw?.onProgress });

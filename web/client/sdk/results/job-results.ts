@@ -16,7 +16,7 @@ import { ItemError } from '../errors.ts';
 import type { InputFeed } from '../inputs/input-feed.ts';
 import { asyncDispose } from '../lib/disposal.ts';
 import { warnOnConsole, type Notifier } from '../lib/notifier.ts';
-import { noticeUnknown, optionNames } from '../option-names.ts';
+import { refuseUnknown, optionNames } from '../option-names.ts';
 import { allValues, throwIfWithdrawn } from './collect.ts';
 import { guardValue } from './failed-result.ts';
 import { hintAtLogs } from './log-hint.ts';
@@ -48,7 +48,7 @@ export abstract class JobResults {
   }
 
   async *stream(options: StreamOptions = {}): AsyncGenerator<Result, void> {
-    noticeUnknown(options, optionNames.stream, this.onNotice);
+    refuseUnknown(options, optionNames.stream);
     const results = this.read(options);
     for await (const result of this.feed?.pace(results) ?? results)
       yield guardValue(this.screen(result));
@@ -70,7 +70,7 @@ export abstract class JobResults {
   }
 
   async *each(this: Handle, options: EachOptions = {}): AsyncGenerator<Success, void> {
-    noticeUnknown(options, optionNames.each, this.onNotice);
+    refuseUnknown(options, optionNames.each);
     const { order = 'input', onError = rethrow } = options;
     let received = 0;
     for await (const result of acknowledging(this, { order })) {
@@ -114,7 +114,7 @@ export abstract class JobResults {
   }
 
   async reduced(this: Handle, options: ReduceOptions = {}): Promise<unknown> {
-    noticeUnknown(options, optionNames.reduced, this.onNotice);
+    refuseUnknown(options, optionNames.reduced);
     const value = await this.runReduceStep(options);
     if (options.acknowledge !== false) acknowledge(this);
     return value;

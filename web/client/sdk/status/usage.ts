@@ -17,6 +17,7 @@ import type { UsageLine } from '../../../kernel/protocol/usage-schemas.ts';
 import type { Bus } from '../../../kernel/service.ts';
 import { badInput, LullError, valueOf } from '../errors.ts';
 import type { Usage, UsageOptions, UsageRow } from '../../api/usage-types.ts';
+import { checkOptions } from '../argument-checks.ts';
 import { refuseUnknown } from '../option-names.ts';
 import { isByIdentity } from '../../api/statement-format.ts';
 import { displayNamesOf } from './display-names.ts';
@@ -48,6 +49,7 @@ export async function usageOf(
   billing: Billing | null,
   options: UsageOptions,
 ): Promise<Usage> {
+  checkOptions(options);
   refuseUnknown(options, Object.keys(optionsSchema.entries));
   const parsed = parse(optionsSchema, options);
   if (!parsed.success) throw badInput(`Invalid usage options: ${parsed.message}.`);

@@ -150,6 +150,9 @@ export async function putObject(
 ): Promise<StoredObject> {
   checkOptions(options);
   const blob = blobOf(data);
+  const { name = blob instanceof File ? blob.name : '', type = blob.type } = options;
+  if (typeof name !== 'string' || typeof type !== 'string')
+    throw badInput('"name" and "type" must be strings.');
   if (blob.size > objectBytesMax)
     throw new LullError(
       'too-large',
@@ -157,8 +160,8 @@ export async function putObject(
     );
   let done = 0;
   return put(() => segmentsOf(blob), {
-    name: (options.name ?? (blob instanceof File ? blob.name : '')).slice(0, 200),
-    type: (options.type ?? blob.type).slice(0, 100),
+    name: name.slice(0, 200),
+    type: type.slice(0, 100),
     expires: options.expiresAt?.getTime() ?? wallMs + jobLifeMsDefault,
     softExpiry: options.expiresAt === undefined || undefined,
     signal: options.signal,

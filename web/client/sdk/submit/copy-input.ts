@@ -12,6 +12,7 @@ import type { Bus } from '../../../kernel/service.ts';
 import type { EarlierInput } from '../../api/data.ts';
 import { badInput, LullError, messageOf } from '../errors.ts';
 import type { JobHandle } from '../jobs/job-handle.ts';
+import { checkInputNames } from '../inputs/input-forms.ts';
 import { batchesOf, joinerOf, storedItems } from '../inputs/stored-inputs.ts';
 import {
   uploadEncoded,
@@ -22,9 +23,11 @@ import {
 /** @throws LullError */
 export async function copyInput(
   upload: InputUploadContext,
-  { job, failed }: EarlierInput,
+  inputs: EarlierInput,
   find: (id: string) => Promise<JobHandle>,
 ): Promise<UploadedInput> {
+  checkInputNames(inputs);
+  const { job, failed } = inputs;
   const earlier = await find(job);
   const summary = await earlier.lifecycle.loaded();
   const { id, manifest } = summary;
