@@ -17,7 +17,7 @@ const output = {
 
 type Listener = (...args: unknown[]) => void;
 
-/** Provided by worker/sandbox/task-runtime.ts, for uncaught errors. No other event ever happens. */
+/** Provided by worker/sandbox/job-loader.ts, for uncaught errors. No other event ever happens. */
 const listenersOf = (event: string) =>
   (
     Reflect.get(globalThis, Symbol.for('lull.uncaughtListeners')) as
