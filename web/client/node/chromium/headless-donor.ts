@@ -99,9 +99,10 @@ export class HeadlessDonor {
   async handOver(onWait: () => void): Promise<void> {
     const { page } = this;
     await page.evaluate(() => globalThis.lull.donate(false));
-    await page.waitForFunction(() => globalThis.lull.metrics().running.length === 0, undefined, {
-      polling: 50,
-    });
+    // Playwright's first wait compiles a large script, which would delay the end of every program.
+    const isIdle = () => globalThis.lull.metrics().running.length === 0;
+    if (!(await page.evaluate(isIdle)))
+      await page.waitForFunction(isIdle, undefined, { polling: 50 });
     const isOver = () => globalThis.lull.metrics().handOver?.state !== 'sending';
     if (await page.evaluate(isOver)) return;
     onWait();
