@@ -9,8 +9,8 @@ import { createInterface } from 'node:readline';
 import { report } from './report.ts';
 import { bootstrapMedian, median } from './statistics.ts';
 
-const turns = 9;
-const roundsPerTurn = 10;
+const turns = 7;
+const roundsPerTurn = 7;
 const sdk = new URL('../../dist/terminal/index.js', import.meta.url);
 
 /** This program mirrors optimiser_work.py. */

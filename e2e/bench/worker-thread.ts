@@ -108,7 +108,7 @@ async function compare(time: Time, startDonating: () => Promise<void>): Promise<
   for (const [cores, { answer, seconds }, aim] of [
     ['one donated core', donated, 1.1],
     ['one own core', own, 1.15],
-    ['both cores', both, 0.6],
+    ['both cores', both, 0.55],
   ] as const) {
     if (answer !== before.answer) throw new Error(`The results of ${cores} are wrong.`);
     const ratio = seconds / threadSeconds;
