@@ -17,7 +17,7 @@ from typing import Any
 from lull._base.errors import LullError
 from lull._base.occurrences import Occurrences
 from lull._base.unknown_names import notice_near_misses
-from lull._front_ends.local_dispatcher import LocalSubmitter, open_dispatcher
+from lull._front_ends.local_dispatcher import LocalSubmitter, open_dispatcher, open_request
 from lull._jobs.call_encoder import WorkerSetup
 from lull._jobs.donor_request import DonorRequest
 from lull._options.front_ends import DASK
@@ -48,7 +48,7 @@ def _dask_get(graph: Any, keys: Any, **keywords: Any) -> Any:
     dispatcher = open_dispatcher(
         Options(DASK, options), WorkerSetup(processes=keywords.get("num_workers"))
     )
-    request = dispatcher.request()
+    request = open_request(dispatcher)
     tasks = sys.modules["dask._task_spec"].convert_legacy_graph(
         graph.__dask_graph__() if hasattr(graph, "__dask_graph__") else graph
     )

@@ -57,7 +57,7 @@ class Executor(concurrent.futures.Executor):
     def submit(
         self, fn: Callable[..., _Value], /, *args: Any, **kwargs: Any
     ) -> concurrent.futures.Future[_Value]:
-        request = self._maps.get(threading.get_ident()) or self._dispatcher.request()
+        request = self._maps.get(threading.get_ident()) or DonorRequest(self._dispatcher)
         return request.submit(Invocation(fn, args, kwargs))
 
     def map(
@@ -70,7 +70,7 @@ class Executor(concurrent.futures.Executor):
         """
         if options.get("chunksize", 1) < 1:
             raise ValueError("chunksize must be >= 1.")
-        request = self._maps[threading.get_ident()] = self._dispatcher.request(*iterables)
+        request = self._maps[threading.get_ident()] = DonorRequest(self._dispatcher, *iterables)
         try:
             with request.mapping():
                 return super().map(fn, *iterables, **options)

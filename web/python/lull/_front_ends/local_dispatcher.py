@@ -17,9 +17,9 @@ from lull._base.interruptible import wait_interruptibly
 from lull._front_ends.loky_workers import LokyWorkers
 from lull._jobs.call_encoder import NO_SETUP, WorkerSetup
 from lull._jobs.dispatcher import Dispatcher
+from lull._jobs.donor_request import DonorRequest
 from lull._local.calls import Calls
 from lull._local.local_side import LocalSide, end_side
-from lull._local.request import LocalRequest
 from lull._local.supervisor import WorkerSupervisor
 from lull._local.task import Task
 from lull._local.task_executor import TaskExecutor, open_task_executor, usable_processes
@@ -58,11 +58,6 @@ class LocalDispatcher(LocalSide):
         self._futures: set[concurrent.futures.Future[Any]] = set()
         self._owner = threading.current_thread()
 
-    def request(self, *inputs: Iterable[object]) -> LocalSubmitter:  # type: ignore[override]
-        request = super().request(None, (), *inputs)
-        assert request
-        return LocalSubmitter(self, request)
-
     def start(self, task: Task) -> concurrent.futures.Future[Any]:
         if task.failure:
             future = concurrent.futures.Future[Any]()
@@ -94,7 +89,9 @@ class LocalSubmitter:
     callers can use either class.
     """
 
-    def __init__(self, dispatcher: LocalDispatcher, request: LocalRequest) -> None:
+    def __init__(self, dispatcher: LocalDispatcher, *inputs: Iterable[object]) -> None:
+        request = dispatcher.request(None, (), *inputs)
+        assert request
         self._dispatcher, self.request, self.declare = dispatcher, request, request.declare
 
     def submit(self, call: Invocation, position: int = 0) -> concurrent.futures.Future[Any]:
@@ -110,6 +107,12 @@ def open_dispatcher(
         if options.is_local
         else Dispatcher(options, setup)
     )
+
+
+def open_request(dispatcher: Dispatcher | LocalDispatcher) -> DonorRequest | LocalSubmitter:
+    if isinstance(dispatcher, Dispatcher):
+        return DonorRequest(dispatcher)
+    return LocalSubmitter(dispatcher)
 
 
 def _kept_executor(processes: int) -> TaskExecutor:

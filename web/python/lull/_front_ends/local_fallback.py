@@ -12,7 +12,7 @@ import threading
 from typing import Any, Callable
 
 from lull._base.errors import ItemError, LullError, notify_once
-from lull._front_ends.local_dispatcher import LocalDispatcher
+from lull._front_ends.local_dispatcher import LocalDispatcher, open_request
 from lull._jobs.dispatcher import Dispatcher
 from lull._shipping.call_bundle import Invocation
 from lull._values.data_objects import is_returnable_estimator
@@ -46,7 +46,7 @@ class LocalFallback:
     def renew(self) -> None:
         """Begins a new `Parallel` loop, whose calls see the current values of global variables."""
         self.dispatcher.renew()
-        self._request = self.dispatcher.request()
+        self._request = open_request(self.dispatcher)
 
     def submit(self, call: Invocation) -> concurrent.futures.Future[Any]:
         outcome: concurrent.futures.Future[Any] = concurrent.futures.Future()

@@ -13,7 +13,7 @@ from typing import Callable
 
 from lull._base.errors import ItemError, LullError
 from lull._base.interruptible import wait_interruptibly
-from lull._front_ends.local_dispatcher import LocalDispatcher
+from lull._front_ends.local_dispatcher import LocalDispatcher, LocalSubmitter
 from lull._jobs.results import Results, raise_first_failure
 from lull._local.calls import STARMAP_CHUNK, Calls
 from lull._local.offers import script_offers
@@ -55,7 +55,7 @@ def map_locally(
 def _values_of(
     dispatcher: LocalDispatcher, function: Callable[..., object], rows: Sequence[object]
 ) -> list[object]:
-    request, values = dispatcher.request(rows).request, list[object]()
+    request, values = LocalSubmitter(dispatcher, rows).request, list[object]()
     # `resume=` finds a saved chunk only if the next run splits the items in the same way.
     is_saved = dispatcher.receiver.saved is not None
     chunks = _chunks(dispatcher, function, rows, 1 if is_saved else len(rows))

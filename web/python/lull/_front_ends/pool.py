@@ -177,7 +177,7 @@ class Pool:
 
     def _request(self, *inputs: Iterable[Any]) -> DonorRequest:
         self._require_running()
-        return self._dispatcher.request(*inputs)
+        return DonorRequest(self._dispatcher, *inputs)
 
     def _iterate(
         self, function: _Function, items: Iterable[Any], size: int, is_ordered: bool

@@ -8,7 +8,7 @@ import functools
 import sys
 import threading
 import time
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterator
 from typing import Any, Callable
 
 from lull._base.errors import ItemError, LullError, notify
@@ -23,7 +23,6 @@ from lull._checking.sample_check import CrossCheck
 from lull._jobs.activity import Activity
 from lull._jobs.call import Call, CallFuture, CallGroup, CallThread, cancel_futures, fail_all
 from lull._jobs.call_encoder import NO_SETUP, CallEncoder, WorkerSetup
-from lull._jobs.donor_request import DonorRequest
 from lull._jobs.job_code import BundleCode, is_load_failure, job_key
 from lull._jobs.open_job import CALLS_PER_JOB_MAX, OpenJob, job_registry, send_calls
 from lull._jobs.pieces import joined_parts
@@ -73,12 +72,11 @@ class Dispatcher(CallEncoder):
         self._activity: Activity | None = None
         self._last_job: OpenJob | None = None
 
-    def request(self, *inputs: Iterable[object]) -> DonorRequest:
+    def begin_request(self) -> None:
         with self._changed:
             # If no call is unfinished, later ones see the files as they are now.
             if all(future.done() for future in self._unsettled):
                 self._files.begin_stage()
-        return DonorRequest(self, *inputs)
 
     def create_future(self, group: CallGroup) -> CallFuture:
         # Without a gateway, the caller should get one error, and not one in each future.

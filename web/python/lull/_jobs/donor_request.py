@@ -5,22 +5,21 @@ from __future__ import annotations
 import contextlib
 import types
 from collections.abc import Iterable, Iterator
-from typing import TYPE_CHECKING, Any, Callable
+from typing import Any, Callable
 
 from lull._base.errors import LullError
 from lull._jobs.call import Call, CallFuture
+from lull._jobs.dispatcher import Dispatcher
 from lull._jobs.request import Request, chunks_of
 from lull._random.discovery import generators_in
 from lull._shipping.call_bundle import Invocation
-
-if TYPE_CHECKING:
-    from lull._jobs.dispatcher import Dispatcher
 
 
 class DonorRequest(Request):
     """The calls of one `map`, `submit` or Dask graph, in a pool that runs them only on donors."""
 
     def __init__(self, dispatcher: Dispatcher, *inputs: Iterable[object]) -> None:
+        dispatcher.begin_request()
         super().__init__(dispatcher, *inputs)
         self._dispatcher = dispatcher
 

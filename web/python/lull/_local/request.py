@@ -27,7 +27,6 @@ from lull._local.worker_streams import StreamScope
 from lull._protocol.call_context import CAPTURED, ENTROPY, has_item_task, lacks_task
 from lull._random.arithmetic import is_arithmetic
 from lull._random.discovery import find_generators
-from lull._receiving.receiver import Expected
 from lull._receiving.saved_call import SavedCall
 from lull._shipping.call_bundle import Invocation
 from lull._shipping.call_seeds import Seed, captured_seed
@@ -152,8 +151,8 @@ class LocalRequest(Request):
             self.refusal = LullError(message, "refused")
             raise self.refusal from None
         rows = len(call.args) if call.kwargs is None else None
-        expected = Expected(call.name, prepared.decoder, rows, identity)
-        saved = SavedCall(results, expected, lambda: task.is_cancelled)
+        assert identity
+        saved = SavedCall(results, identity, prepared.decoder, rows, lambda: task.is_cancelled)
         try:
             saved.look_up()
         except LullError as refusal:

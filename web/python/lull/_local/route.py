@@ -4,17 +4,22 @@ from __future__ import annotations
 
 import dataclasses
 import itertools
-from collections.abc import Mapping
-from typing import TYPE_CHECKING
+from collections.abc import Container, Mapping
+from concurrent.futures import Future
+from typing import Any, Protocol
 
 from lull._local.messages import Scope
 from lull._local.patch import Patch
 from lull._shipping.call_bundle import CallBundle
 
-if TYPE_CHECKING:
-    from lull._local.task_executor import TaskExecutor
-
 _route_ids = itertools.count(1)
+
+
+class ExtraPool(Protocol):
+    """Runs the tasks that a pool's own workers pass on."""
+
+    def start(self, task: Any) -> Future[object]: ...
+    def kill(self, tasks: Container[int]) -> None: ...
 
 
 @dataclasses.dataclass(eq=False)
@@ -30,7 +35,7 @@ class Route:
     objects: Mapping[int, object] = dataclasses.field(default_factory=dict)
     """The user's classes and functions that workers already have, by the id used in pickles."""
     code: CallBundle | Patch | None = None
-    helpers: TaskExecutor | None = None
+    helpers: ExtraPool | None = None
     """An extra process pool for calls that the usual workers cannot run, or None.
 
     Its processes either inherit the code by forking, or load a copy and run the initializer for it.

@@ -93,7 +93,7 @@ class TaskTracker:
     def listen(self) -> None:
         """Starts answering workers' requests, such as for a task's code or a donor's result.
 
-        `WorkerSession` defines the requests. The pool must have forked by now, as this starts a
+        `ScriptRequests` defines the requests. The pool must have forked by now, as this starts a
         thread.
         """
         with self.lock:

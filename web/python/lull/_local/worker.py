@@ -14,12 +14,13 @@ import pickle
 import time
 import types
 from collections.abc import Mapping
-from typing import TYPE_CHECKING, Any, Callable, cast
+from typing import Any, Callable, cast
 
 from lull._base.errors import LullError, broken_pool, cancellation
 from lull._local.calls import Calls
 from lull._local.link import Endpoint, Link
 from lull._local.messages import EncodingOrder, Packed, PackedResult, PollReply, Printed
+from lull._local.script_requests import ScriptRequests
 from lull._local.worker_answers import AnswerJudge
 from lull._local.worker_code import WorkerCode
 from lull._local.worker_encoding import encode_order
@@ -30,9 +31,6 @@ from lull._local.worker_streams import LocalStreams
 from lull._shipping.pickler import is_importable
 from lull._traces.state import StateReader
 from lull._values.numbered_pickles import reduce_exception
-
-if TYPE_CHECKING:
-    from lull._local.worker_session import WorkerSession
 
 # A poll takes about a hundredth of this interval.
 _WORKER_POLL_SECONDS = 0.05
@@ -52,7 +50,7 @@ class PoolWorker:
     extra pool, to which the usual workers pass tasks on.
     """
 
-    _script: WorkerSession
+    _script: ScriptRequests
     """The proxy through which this worker calls the script's process. `link_to` sets it."""
 
     def __init__(
@@ -77,9 +75,9 @@ class PoolWorker:
         """The error of the pool's initializer, with which every task then fails."""
         _workers[os.getpid()] = self
 
-    def link_to(self, endpoint: Endpoint) -> WorkerSession:
+    def link_to(self, endpoint: Endpoint) -> ScriptRequests:
         if self._endpoint != endpoint:
-            self._script = cast("WorkerSession", Link(endpoint))
+            self._script = cast(ScriptRequests, Link(endpoint))
             self._endpoint, self._reply = endpoint, PollReply(wants_next_task=True)
             self.code.leave()
         return self._script

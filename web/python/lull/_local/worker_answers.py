@@ -12,13 +12,14 @@ import pickle
 import sys
 import time
 import types
-from typing import TYPE_CHECKING, Any, Callable
+from typing import Any, Callable
 
 from lull._base.errors import ItemError, LullError, printable
 from lull._base.modules import is_own_module
 from lull._checking.call_check import compare_call
 from lull._local.calls import Calls
 from lull._local.messages import Answer
+from lull._local.script_requests import CHECK_ANSWER, DROP_ANSWER, ScriptRequests
 from lull._local.worker_streams import LocalStreams
 from lull._progress.display import Display
 from lull._receiving.outcomes import OutcomeDecoder
@@ -27,10 +28,6 @@ from lull._traces.state import State, StateReader, argument_parts, changed_name
 from lull._traces.watch import Watch
 from lull._values.instances import attributes_of, defines_hook
 
-if TYPE_CHECKING:
-    from lull._local.worker_session import WorkerSession
-
-USE_ANSWER, CHECK_ANSWER, DROP_ANSWER = range(3)
 _UNPICKLING_HOOKS = ("__reduce__", "__reduce_ex__", "__setstate__", "__getnewargs__")
 
 
@@ -49,7 +46,7 @@ class AnswerJudge:
     """
 
     def __init__(
-        self, script: WorkerSession, task: int, calls: Calls, streams: LocalStreams
+        self, script: ScriptRequests, task: int, calls: Calls, streams: LocalStreams
     ) -> None:
         self._script, self._task, self._calls, self._streams = script, task, calls, streams
 

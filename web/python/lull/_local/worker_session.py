@@ -22,9 +22,9 @@ from lull._local.messages import (
 from lull._local.offers import Offers
 from lull._local.origin import OriginDigests
 from lull._local.router import Router
+from lull._local.script_requests import CHECK_ANSWER, DROP_ANSWER, USE_ANSWER, ScriptRequests
 from lull._local.task import Span, Task
 from lull._local.task_tracker import TaskTracker
-from lull._local.worker_answers import CHECK_ANSWER, DROP_ANSWER, USE_ANSWER
 from lull._local.worker_files import FileUse
 from lull._local.workload import Workload
 from lull._protocol.effects import Effects
@@ -33,7 +33,7 @@ from lull._protocol.effects import Effects
 _applying = threading.Lock()
 
 
-class WorkerSession:
+class WorkerSession(ScriptRequests):
     """Serves one worker in the script's process. The worker calls these methods over a socket."""
 
     def __init__(self, tracker: TaskTracker, offers: Offers, router: Router) -> None:
@@ -68,11 +68,6 @@ class WorkerSession:
             self._unsaved.__exit__(type(error), error, None)
 
     def poll(self, id: int, row: int) -> PollReply:
-        """Records that the worker has reached call number `row` of task `id`, and replies to it.
-
-        The reply may cancel the task, deliver a donor's result for the call, or ask the worker to
-        serialize waiting calls for donors.
-        """
         tracker, answer = self._tracker, None
         with tracker.lock:
             task = tracker.tasks.get(id)
@@ -106,11 +101,6 @@ class WorkerSession:
             self._offers.take(self._tracker, spans, encoded)
 
     def refuse(self, id: int, start: int, reason: str) -> None:
-        """Handles a worker's rejection of a donor's result, for task `id`'s calls from `start`.
-
-        The worker runs those calls itself. This logs `reason` and counts a failure for the
-        function. After too many failures, its calls are kept from donors for a while.
-        """
         task = self._task(id)
         self._tracker.log.note_outcome(task, start, "ran here, rejecting a donor's result", reason)
         span = task.spans.get(start)
@@ -120,11 +110,6 @@ class WorkerSession:
             self._offers.note_failure(self._tracker, task.workload, reason)
 
     def accept(self, id: int, start: int, effects: Effects, seconds: float) -> int:
-        """Tells a worker whether to use a donor's result, spot-check it by rerunning, or drop it.
-
-        If it is to be used, this writes its output files. `seconds` is the time that the worker has
-        spent on validating it.
-        """
         task, files = self._task(id), self._tracker.session.files
         with _applying:
             if not ((span := task.spans.get(start)) and (answer := span.answer)):
@@ -148,11 +133,6 @@ class WorkerSession:
     def report_check(
         self, id: int, difference: str, has_compared: bool = True, omissions: Iterable[str] = ()
     ) -> int:
-        """Records the outcome of rerunning a donor's calls locally to compare the results.
-
-        `difference` describes the mismatch, and is "" if there was none. Returns how many of the
-        donors' results the script has already used.
-        """
         workload = self._task(id).workload
         for reason in omissions:
             self.say(f"a part of {workload.name}()'s result is not compared: {reason}.")
@@ -167,10 +147,6 @@ class WorkerSession:
         return workload.used_rows
 
     def keep_local(self, id: int, reason: str) -> None:
-        """Stops sending the function of task `id` to donors for a while, and tells the user why.
-
-        A worker calls this if it finds that a call has a side effect or cannot be serialized.
-        """
         self.offer(None)
         self._offers.keep_local(self._tracker, self._task(id).workload, reason, is_unfit=True)
 
@@ -183,14 +159,12 @@ class WorkerSession:
             self._saving.saved.printed.append((printed.stream, printed.data))
 
     def report_origin(self, digests: OriginDigests) -> CodeUpdate | None:
-        """Takes a spawned worker's variables, and returns what it needs for the initializer."""
         assert self._router.patched
         update, loaded = self._router.patched.greet(digests)
         self._loaded[type(loaded.code)] = loaded
         return update
 
     def route(self, id: int, is_helper: bool) -> tuple[Scope, CodeUpdate | None]:
-        """Returns the settings for running task `id`, and any of its code that the worker lacks."""
         route = self._task(id).route
         assert route
         if route.code is None or (route.helpers and not is_helper):
@@ -201,19 +175,11 @@ class WorkerSession:
         return route.scope, update
 
     def run_in_helper(self, id: int) -> PackedResult:
-        """Runs task `id` in a process of its route's extra pool, and returns the result.
-
-        The pool's own worker, which cannot load the task's code, waits meanwhile.
-        """
         task = self._task(id)
         assert task.route and task.route.helpers
         return cast(PackedResult, task.route.helpers.start(task).result())
 
     def begin_saved(self, id: int) -> bool:
-        """Begins task `id` under `resume=`, and returns whether the worker must run it.
-
-        If an earlier run saved the task's result, this replays the result and returns False.
-        """
         task = self._task(id)
         assert task.saved
         with contextlib.ExitStack() as running:
@@ -234,21 +200,11 @@ class WorkerSession:
         return False
 
     def permit(self, use: FileUse) -> str | None:
-        """Records for `resume=` that the running task is about to use a file.
-
-        Returns "" if the use is allowed, the reason if it is forbidden, and None if no task is
-        being recorded.
-        """
         return self._saving.saved.permit(use) if self._saving and self._saving.saved else None
 
     def end_saved(
         self, result: PackedResult, drawn: Collection[str], uses: Iterable[FileUse]
     ) -> None:
-        """Saves the result of the task that the worker has just run, for `resume=`.
-
-        `drawn` names the sources of random numbers that the task used. `uses` lists its other
-        inputs, such as environment variables.
-        """
         task, self._saving = self._saving, None
         assert task and task.saved
         with self._unsaved:

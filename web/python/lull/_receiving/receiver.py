@@ -74,7 +74,9 @@ class Receiver:
         for call in calls:
             call.workspace = workspace
             if self.saved and call.identity:
-                call.saved = SavedCall(self.saved, call, workspace=workspace)
+                call.saved = SavedCall(
+                    self.saved, call.identity, call.decoder, call.chunk_size, workspace=workspace
+                )
                 call.saved.look_up()
 
     def receive(self, call: Expected, job: str, line: dict[str, Any]) -> Outcome:

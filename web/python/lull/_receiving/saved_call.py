@@ -11,7 +11,7 @@ import contextlib
 import functools
 import os
 from collections.abc import Collection, Iterator
-from typing import TYPE_CHECKING, Any, Callable
+from typing import Any, Callable
 
 from lull._base.errors import LullError
 from lull._files.file_effects import real_paths_of, writes_of
@@ -20,36 +20,35 @@ from lull._files.workspace import Workspace
 from lull._protocol.call_context import CAPTURED, ENTROPY, RANDOM_SOURCES
 from lull._protocol.effects import NO_EFFECTS, Effects
 from lull._protocol.row_failure import RowFailure
-from lull._receiving.result_decoder import Outcome
+from lull._receiving.result_decoder import Outcome, ResultDecoder
 from lull._resume.file_changes import FileChange
 from lull._resume.former.adoption import adopt_former_result, refuse_former_repetition
 from lull._resume.history import COMMAND_LINE, as_clause
+from lull._resume.identity import CallIdentity
 from lull._resume.journal_entry import JournalEntry
 from lull._resume.records import ResultRecord
 from lull._resume.saved_results import SavedResults
 from lull._values.numbered_pickles import dump_numbered, load_numbered
 
-if TYPE_CHECKING:
-    from lull._receiving.receiver import Expected
-
 
 class SavedCall:
     """Looks up, restores and saves one call's result for `resume=`, wherever the call runs.
 
-    `workspace` is the snapshot of the files that donors get, or None with `local=True`.
+    `rows` counts the calls of a chunk, and is None for a single call. `workspace` is the snapshot
+    of the files that donors get, or None with `local=True`.
     """
 
     def __init__(
         self,
         saved: SavedResults,
-        expected: Expected,
+        call: CallIdentity,
+        decoder: ResultDecoder,
+        rows: int | None,
         is_cancelled: Callable[[], bool] = lambda: False,
         workspace: Workspace | None = None,
     ) -> None:
-        assert expected.identity
         self._saved, self._folder, self._ledger = saved, saved.folder, saved.ledger
-        self._decoder, self._name, self._rows = expected.decoder, expected.name, expected.chunk_size
-        self.call = expected.identity
+        self.call, self._decoder, self._rows = call, decoder, rows
         self._files = saved.file_state(workspace) if workspace else None
         self._entry = entry = JournalEntry(saved, self.call, self._files, is_cancelled)
         self._trace, self._inputs = entry.trace, entry.inputs
@@ -186,7 +185,7 @@ class SavedCall:
 
         It also puts what the call printed in `printed`.
         """
-        self.write((outcome := self.load()).effects, f"{self._name}()")
+        self.write((outcome := self.load()).effects, f"{self.call.name}()")
         return outcome._replace(effects=NO_EFFECTS)
 
     def begin_in(self, process: str) -> None:
@@ -269,7 +268,7 @@ class SavedCall:
     def _decode(self, record: ResultRecord, numbers: list[int | None]) -> Outcome:
         known = {n: one for n, one in zip(numbers, self.call.code.objects) if n is not None}
         decoder = self._decoder.renumbered(known)
-        return decoder.outcome(record.job, record.line or {}, self._name, self._rows)
+        return decoder.outcome(record.job, record.line or {}, self.call.name, self._rows)
 
     def _why_invalid(self, record: ResultRecord) -> str:
         """Returns why `resume=` cannot reuse a saved result, or "" if it can."""

@@ -5,7 +5,6 @@ from __future__ import annotations
 import collections
 import functools
 from collections.abc import Collection, Mapping
-from typing import TYPE_CHECKING
 
 from lull._base.digests import digest_of
 from lull._protocol.call_context import RANDOM_SOURCES
@@ -18,9 +17,6 @@ from lull._resume.journal import Journal
 from lull._resume.numbering import CallNumbers
 from lull._resume.read_logs import ReadLogs
 from lull._shipping.local_packages import packages_providing
-
-if TYPE_CHECKING:
-    from lull._resume.saved_results import SavedResults
 
 _DRAWN_PREFIX = "drawn:"
 
@@ -60,8 +56,6 @@ class ResumeFolder:
         self.drawn_sets: set[tuple[str, ...]] = {(), *map(tuple, saved)}
         """Each combination of generators that a saved call has drawn from, such as ("random",)."""
         self.library_version = functools.cache(_library_version)
-        self.last_failed: SavedResults | None = None
-        """The `SavedResults` of the pool or map that most recently had a failed call, or None."""
 
     def read_log_of(self, job: str) -> str:
         """Returns the name of the log that lists the files which a job's donors have read."""

@@ -26,6 +26,8 @@ SITE_VERSIONS = "the site's Python or packages"
 _DONORS_PREFIX = "donors:"
 
 _resume_folders: dict[tuple[int, str], ResumeFolder] = {}
+_last_failed: dict[ResumeFolder, SavedResults] = {}
+"""For each folder, the pool or map that most recently had a failed call."""
 _opening_folder = threading.Lock()
 
 
@@ -64,7 +66,7 @@ class SavedResults:
         self._first_environment = self._last_environment = dict(os.environ)
         self.file_state = functools.lru_cache(1)(FileState)
         self._wheels_digest = functools.cache(lambda names: files_digest(session.wheels_for(names)))
-        failed, folder.last_failed = folder.last_failed, None
+        failed = _last_failed.pop(folder, None)
         if failed and failed.session.options.limits != options.limits:
             failed._rewind_for_other_limits()
         if not options.is_local:
@@ -132,7 +134,7 @@ class SavedResults:
 
     def note_failure(self, call: CallIdentity, error: BaseException, is_traceless: bool) -> None:
         with self.folder.lock:
-            self.folder.last_failed = self
+            _last_failed[self.folder] = self
             self._failed.add(call)
             if is_traceless:
                 self.folder.numbers.release(call)
