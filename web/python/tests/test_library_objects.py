@@ -9,7 +9,7 @@ import sklearn.utils
 from joblib.externals.loky import get_reusable_executor
 from library_cases import AT, GRID, N_JOBS, POINTS, RESULTS, X, Y, arguments, call_pair
 from scipy import spatial
-from sklearn import linear_model, multioutput, neighbors, svm
+from sklearn import linear_model, neighbors
 
 import lull
 from lull._base.errors import notify_once
@@ -146,11 +146,3 @@ def test_a_parallel_whose_result_cannot_return_goes_on_locally(open_gateway, scr
         assert sorted(int(line) for line in log) == [*range(-1, 6)]
     notices = capsys.readouterr().err
     assert notices.count("runs on your own machine") == 1 and "IPv4Address" in notices
-
-
-def test_an_estimator_that_cannot_return_is_never_sent(manual, capsys):
-    notify_once.cache_clear()
-    with joblib.parallel_config(backend="lull"):
-        model = multioutput.MultiOutputRegressor(svm.SVR(), n_jobs=2).fit(POINTS, POINTS)
-    assert len(model.estimators_) == 2 and not manual.jobs
-    assert "A fitted SVR cannot be returned safely" in capsys.readouterr().err

@@ -15,13 +15,6 @@ from lull._base.errors import ItemError, LullError, notify_once
 from lull._front_ends.local_dispatcher import LocalDispatcher, open_request
 from lull._jobs.dispatcher import Dispatcher
 from lull._shipping.call_bundle import Invocation
-from lull._values.data_objects import is_returnable_estimator
-
-# scikit-learn's tasks that return the estimator that they fit.
-_FITTING_TASKS = (
-    *("_fit_binary", "_fit_estimator", "_fit_one", "_fit_ovo_binary", "_fit_single_estimator"),
-    *("_fit_transform_one", "_parallel_build_estimators"),
-)
 
 
 class LocalFallback:
@@ -35,7 +28,6 @@ class LocalFallback:
         self, dispatcher: Dispatcher | LocalDispatcher, start_processes: Callable[[], Any]
     ) -> None:
         self.dispatcher, self._start_processes = dispatcher, start_processes
-        self._takes_any_result = dispatcher.options.unpickles or dispatcher.options.is_local
         self._is_local = self._is_stopped = False
         # This lock guards the local processes.
         self._lock = threading.Lock()
@@ -50,10 +42,6 @@ class LocalFallback:
 
     def submit(self, call: Invocation) -> concurrent.futures.Future[Any]:
         outcome: concurrent.futures.Future[Any] = concurrent.futures.Future()
-        if not (self._is_local or self._takes_any_result) and (
-            name := _unreturnable_estimator(call)
-        ):
-            self._go_local(f"A fitted {name} cannot be returned safely.")
         if self._is_local:
             self._run_locally(call, outcome)
         else:
@@ -122,30 +110,3 @@ def _is_refused_result(error: BaseException | None) -> bool:
     if type(error) is LullError:
         return error.__cause__ is None and error.code == "unreadable"
     return type(error) is ItemError and vars(error).get("name") == "ResultError"
-
-
-def _unreturnable_estimator(call: Invocation) -> str | None:
-    """Returns the name of an estimator that this scikit-learn call fits but donors cannot return.
-
-    Returns None if there is none. This check needs no computing, whereas other unreturnable results
-    are noticed only after a donor has computed the first one.
-    """
-    if not str(getattr(call.function, "__module__", "")).startswith("sklearn."):
-        return None
-    if call.name == "_fit_classifier_calibrator_pair":
-        return "calibrator"
-    keywords = call.kwargs or {}
-    if call.name not in _FITTING_TASKS and not keywords.get("return_estimator"):
-        return None
-    for argument in (*call.args, *keywords.values()):
-        if call.name == "_parallel_build_estimators":
-            argument = getattr(argument, "estimator_", None)
-        if _is_estimator(argument):
-            for part in (argument, *argument.get_params().values()):
-                if _is_estimator(part) and not is_returnable_estimator(type(part)):
-                    return type(part).__name__
-    return None
-
-
-def _is_estimator(value: Any) -> bool:
-    return hasattr(type(value), "get_params")

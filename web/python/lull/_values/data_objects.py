@@ -71,20 +71,12 @@ _SAFE_SETTINGS: dict[str, Any] = {
 _TREE_LEAF = -1
 
 
-def is_returnable_estimator(cls: type) -> bool:
-    return _is_named_estimator(cls) and _sklearn_release() == _SKLEARN_RELEASE
-
-
-def _is_named_estimator(cls: type) -> bool:
-    return cls.__name__ in _ESTIMATORS and cls.__module__.startswith("sklearn.")
-
-
 def reduce_data_object(value: Any) -> Reduced | None:
     cls: type = type(value)
     if cls.__name__ in _SCIPY_RECORDS and cls.__module__.startswith("scipy."):
         attributes = {k: None if k == "_xp" else v for k, v in vars(value).items()}
         return "scipy.record", cls.__name__, attributes
-    if not _is_named_estimator(cls):
+    if not (cls.__name__ in _ESTIMATORS and cls.__module__.startswith("sklearn.")):
         return None
     attributes, nodes = dict(vars(value)), None
     if (tree := attributes.pop("tree_", None)) is not None:
