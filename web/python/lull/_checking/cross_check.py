@@ -100,6 +100,8 @@ def awaited(value: Any) -> Any:
     import asyncio
     import concurrent.futures
 
-    # Use another thread, because in a notebook this one already runs an event loop.
+    if asyncio._get_running_loop() is None:
+        return asyncio.run(value)
+    # In a notebook, this thread already runs an event loop.
     with concurrent.futures.ThreadPoolExecutor(1) as thread:
         return thread.submit(asyncio.run, value).result()

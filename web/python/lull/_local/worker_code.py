@@ -13,7 +13,7 @@ from collections.abc import Mapping, Sequence
 from typing import Any, Callable, cast
 
 from lull._base.errors import LullError, is_lull_module
-from lull._checking.cross_check import LocalTask
+from lull._checking.cross_check import LocalTask, awaited
 from lull._local.calls import MAP_CHUNK, STARMAP_CHUNK, Calls
 from lull._local.messages import CodeUpdate, Packed, PackedResult, Scope
 from lull._local.origin import WorkerOrigin
@@ -163,7 +163,7 @@ class WorkerCode:
         def run(start: int, end: int) -> list[object]:
             values = calls.run(start, end)
             is_async = types.CoroutineType in map(type, values)
-            return [_awaited(value) for value in values] if is_async else values
+            return [awaited(value) for value in values] if is_async else values
 
         return run
 
@@ -210,17 +210,9 @@ def _with_task(
 
 def _caught(function: Callable[..., object], *args: object) -> object:
     try:
-        return _awaited(function(*args))
+        return awaited(function(*args))
     except Exception as error:
         return RowFailure(type(error).__name__, str(error), _own_traceback())
-
-
-def _awaited(value: object) -> object:
-    if type(value) is not types.CoroutineType:
-        return value
-    import asyncio
-
-    return asyncio.run(value)
 
 
 def _own_traceback() -> str:
