@@ -100,6 +100,14 @@ def test_the_scripts_seeds_give_the_numbers_of_donors(open_gateway, script, caps
     assert taken(notices) >= 2, notices
 
 
+def test_donors_help_with_arithmetic_that_has_no_seeds(open_gateway, script, capsys):
+    work = script("def work(n): return n * n + 1").work
+    with pool(local=True, processes=1, seed=1) as map:
+        assert map(work, range(12)) == [n * n + 1 for n in range(12)]
+    notices = capsys.readouterr().err
+    assert taken(notices) >= 2, notices
+
+
 @pytest.mark.soak_only
 def test_options_for_printing_reach_donors(scientific_gateway, script, capsys):
     main = script("""

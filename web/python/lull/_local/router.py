@@ -2,9 +2,11 @@
 
 1. By name, as in a standard pool, if forked workers already have the code.
 2. As a patch that workers load into their own modules, if they were spawned or have an initializer.
+   Only this lets a value from below the `__main__` guard meet an initializer's queue or lock.
 3. By value, as a copy like the one that donors get, if all that the code needs can be copied.
-4. By forking new workers, which inherit everything.
-5. Where forking is not possible, with pickle or cloudpickle.
+   Notebook cells, lambdas, joblib, Dask and `lull.map` need this.
+4. By forking new workers, which inherit what cannot be copied, such as an open connection.
+5. Where forking is not possible, with pickle or cloudpickle, which takes functions without source.
 """
 
 from __future__ import annotations
