@@ -42,7 +42,9 @@ test.each([
   ['np.multiply(x, -1)', -(2 ** 31), 2 ** 31],
   ['np.multiply(x, x)', 2 ** 16, 2 ** 32],
   ['np.square(x)', 46_341, 46_341 ** 2],
-  ['(x + 1).sum() - 35 + 0 * x', 2 ** 31 - 2, 2 ** 31 - 2],
+  ['[(x + 1).sum()] * 35', 2 ** 31 - 2, 2 ** 31 + 33],
+  ['[np.append(2, np.maximum(x, 1)).prod()] * 35', 2 ** 30, 2 ** 31],
+  ['[np.subtract.reduce(np.append(-2, x))] * 35', 2 ** 31 - 1, -(2 ** 31) - 1],
 ])('%s notices an overflow in every lane, and after the last block', async (code, big, exact) => {
   const arrays = `(np.array([${big} * (i == at) for i in range(35)]) for at in range(35))`;
   const results = `{str((${code})[at]) for at, x in enumerate(${arrays})}`;

@@ -81,20 +81,20 @@ function functionOf(loop: Loop, types: string): string {
   const single = splitsParts
     ? compute(load('a', 8), load('a', 8, 8))
     : compute(load('a', from.bytes), load('b', from.bytes));
-  const reduction = loop.reduction && `!reductions.${typed(loop.reduction)}(out, b, bStep, left)`;
+  const callFormer = 'call_indirect<void>(data as u32, args, sizes, steps, 0 as usize);';
+  const noteOverflow = loop.wrapped ? 'if (i32x4.bitmask(wrapped) !== 0) noteOverflow();' : '';
+  const reduction = loop.reduction
+    ? `if (!reductions.${typed(loop.reduction)}(out, b, bStep, left)) ${callFormer}`
+    : `result = ${load('a', from.bytes)};
+    for (; left > 0; left--, b += bStep) { ${compute('result', load('b', from.bytes))} }
+    ${storeOne(to, false)};
+    ${noteOverflow}`;
 
   return `(${isCast ? 'context: usize, ' : ''}args: usize, sizes: usize, steps: usize, data: usize): ${isCast ? 'i32' : 'void'} {
   ${each(operands, (name, index) => `let ${name} = word(args, ${index}); const ${name}Step = word(steps, ${index});`)}
   let left = word(sizes, 0);
-  ${
-    loop.types === 'TT->T'
-      ? `if (a === out && (aStep | outStep) === 0) {
-    if (${reduction ?? 'true'}) call_indirect<void>(data as u32, args, sizes, steps, 0 as usize);
-    return;
-  }`
-      : ''
-  }
   let x: v128, y: v128, result: v128, wrapped = i32x4.splat(0);
+  ${loop.types === 'TT->T' ? `if (a === out && (aStep | outStep) === 0) { ${reduction} return; }` : ''}
   if (left >= ${block} && outStep === ${to.bytes}) {
     ${each(inputs, (name, index) => `let ${name}At = firstBlock(${index}, ${name}, ${name}Step, ${from.bytes}, out, ${to.bytes}, left);`)}
     if (${each(inputs, (name) => `${name}At !== 0`, ' && ')}) {
@@ -109,12 +109,13 @@ function functionOf(loop: Loop, types: string): string {
       left -= count;
     }
   }
+  ${loop.wrapped ? `if (left === word(sizes, 0)) { ${callFormer} return; }` : ''}
   if (left > 0) do {
     ${single}
     ${storeOne(to, givesMasks)};
     ${each(operands, (name) => `${name} += ${name}Step;`)}
   } while (--left > 0);
-  ${loop.wrapped ? 'if (i32x4.bitmask(wrapped) !== 0) noteOverflow();' : ''}
+  ${noteOverflow}
   ${isCast ? 'return 0;' : ''}
 }`;
 }

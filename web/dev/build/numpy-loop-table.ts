@@ -12,9 +12,12 @@ export interface Loop {
    * masks, and a conversion converts the low lanes. Helpers are in worker/engines/python/numpy.
    */
   readonly result: string;
-  /** A function that may perform a reduction. NumPy's own loop performs the others. */
+  /** A function of reductions.ts, if a reduction is not to take the elements one by one. */
   readonly reduction?: string;
-  /** The sign bits of this vector are set where the `result`, a default integer, has wrapped. */
+  /**
+   * The sign bits of this vector are set where the `result`, a default integer, has wrapped. Without
+   * a whole block, the loop of integer-loops.ts is faster, and runs instead.
+   */
   readonly wrapped?: string;
 }
 
@@ -33,7 +36,8 @@ const cast = (codes: string, to: string, result: string) => rows(`T->${to}`)('ca
 
 export const loops: readonly Loop[] = [
   binary('add', 'fd', 'v128.add<T>(x, y)', { reduction: 'sumPairwise<T>' }),
-  binary('add', 'BiqD', 'v128.add<T>(x, y)'),
+  binary('add', 'D', 'v128.add<T>(x, y)', { reduction: 'decline' }),
+  binary('add', 'Biq', 'v128.add<T>(x, y)'),
   binary('subtract', 'BiqfdD', 'v128.sub<T>(x, y)'),
   binary('multiply', 'ifd', 'v128.mul<T>(x, y)'),
   binary('multiply', 'D', 'complexProduct(x, y)'),
@@ -47,7 +51,7 @@ export const loops: readonly Loop[] = [
   unary('rint', 'fd', 'v128.nearest<T>(x)'),
   rows('T->d')('absolute', 'D', 'hypotenuse(x, y)'),
 
-  binary('add', 'l', 'i32x4.add(x, y)', { wrapped: 'wrappedSum(x, y, result)' }),
+  binary('add', 'l', 'i32x4.add(x, y)', { wrapped: 'wrappedSum(x, y, result)', reduction: 'decline' }),
   binary('subtract', 'l', 'i32x4.sub(x, y)', { wrapped: 'wrappedSum(result, y, x)' }),
   binary('multiply', 'l', 'i32x4.mul(x, y)', { wrapped: 'wrappedProduct(x, y, result)' }),
   unary('square', 'l', 'i32x4.mul(x, x)', { wrapped: 'wrappedProduct(x, x, result)' }),

@@ -123,8 +123,9 @@ def indexing_cases(code: str) -> Cases:
     indexes = [draw.randrange(low, high or 1) for _ in range(draw.choice((0, 2, 50)))]
     for kind in ("l", "i", "q", "h", ">i4"):
         key = np.array(indexes, kind).reshape(draw.choice(((-1,), (2, -1))))
-        yield f"take {kind}", lambda key=key: array[key]
-    yield "take beyond 32 bits", lambda: array[np.array([2**20], "q")]
+        yield f"index {kind}", lambda key=key: array[key]
+        yield f"take {kind}", lambda key=key: array.take(key, draw.choice((None, 0)))
+    yield "far index", lambda: array[np.array([2**20], "q")]
     yield (
         "copy",
         lambda: (np.copyto(strided(memory, count, False), strided(memory, count)), memory)[1],

@@ -2,6 +2,9 @@
 
 from __future__ import annotations
 
+import contextlib
+from typing import Any, Callable
+
 from lull_worker.numerics.native import (
     MAPPING_SUBSCRIPT,
     METHOD_GET_LOOP,
@@ -13,11 +16,12 @@ from lull_worker.numerics.native import (
 _API_FROM_ANY, _API_NEW_FROM_DESCR = 69, 94
 _QUICKSORT_FUNCTION = 33
 _NEXT_UINT64, _NEXT_DOUBLE = 1, 3
+_FEW_INDEXES = 32
 _SORTED_TYPES = {"i": "Int32", "l": "Int32", "q": "Int64", "f": "Float32", "d": "Float64"}
 
 
 def speed_up_loops(native: Native) -> None:
-    """Call it after `watch_overflows`, whose loops still perform the reductions of integers."""
+    """Call it after `watch_overflows`, whose loops still sum the default integers."""
     for ufunc, types, name in native.generated_loops:
         if ufunc == "cast":
             method, loop = native.cast_method(types[0], types[-1]), native.function(name)
@@ -56,6 +60,29 @@ def _speed_up_indexing(native: Native) -> None:
     mapping = native.mapping_methods()
     native.slot("GetItems").value = mapping[MAPPING_SUBSCRIPT]
     mapping[MAPPING_SUBSCRIPT] = native.function("getItems")
+    ndarray = native.numpy.ndarray
+
+    def by_indexing(original: Any) -> Callable[..., Any]:
+        """NumPy's `take`, which `choice` uses, leaves WebAssembly to copy each element."""
+
+        def take(
+            array: Any, /, indices: Any, axis: Any = None, out: Any = None, mode: Any = "raise"
+        ) -> Any:
+            if (
+                type(array) is type(indices) is ndarray
+                and indices.size > _FEW_INDEXES
+                and (array.ndim, out is None, mode) == (1, True, "raise")
+                and (axis is None or (type(axis) is int and axis == 0))
+                and indices.dtype.char in "ilq"
+                and indices.flags.c_contiguous
+            ):
+                with contextlib.suppress(IndexError):
+                    return array[indices]
+            return original(array, indices, axis, out, mode)
+
+        return take
+
+    native.wrap_method(ndarray, "take", by_indexing)
 
 
 def _speed_up_sorting(native: Native) -> None:

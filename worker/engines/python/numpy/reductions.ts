@@ -1,6 +1,11 @@
 // Reductions for web/dev/build/numpy-loop-table.ts. Each combines `count` elements into the one at
-// `out`, or returns false to leave that to NumPy's own loop.
+// `out`, or returns false to leave that to the former loop.
+import { greater, lesser } from './lanes';
 import { workspace } from './memory';
+
+export function decline(_out: usize, _at: usize, _step: usize, _count: usize): bool {
+  return false;
+}
 
 /** NumPy's pairwise summation, whose order decides how the sum is rounded. */
 export function sumPairwise<T extends number>(
@@ -75,8 +80,16 @@ function findExtreme<T extends number>(
   step: usize,
   count: usize,
 ): bool {
-  if (step !== sizeof<T>() || count * step < 64) return false;
   let a = v128.load_splat<T>(out);
+  if (count < 8) {
+    for (; count > 0; count--, at += step) {
+      const x = v128.load_splat<T>(at);
+      a = isMax ? inline.always(greater<T>(a, x)) : inline.always(lesser<T>(a, x));
+    }
+    v128.store_lane<T>(out, a, 0);
+    return true;
+  }
+  if (step !== sizeof<T>() || count * step < 64) return false;
   let b = a;
   let unusual = inline.always(unordered<T>(a));
   // The last block may overlap the one before it.
@@ -111,19 +124,21 @@ function unordered<T extends number>(x: v128): v128 {
 }
 
 export function findAny(out: usize, at: usize, step: usize, count: usize): bool {
-  if (step !== 1 || count < 16) return false;
+  if (step !== 1) return false;
   if (load<u8>(out) !== 0) return true;
-  const last = at + count - 16;
-  while (at < last && !v128.any_true(v128.load(at))) at += 16;
-  store<u8>(out, u8(v128.any_true(v128.load(min(at, last)))));
+  const end = at + count;
+  while (end - at >= 16 && !v128.any_true(v128.load(at))) at += 16;
+  while (at !== end && load<u8>(at) === 0) at++;
+  store<u8>(out, u8(at !== end));
   return true;
 }
 
 export function findAll(out: usize, at: usize, step: usize, count: usize): bool {
-  if (step !== 1 || count < 16) return false;
+  if (step !== 1) return false;
   if (load<u8>(out) === 0) return true;
-  const last = at + count - 16;
-  while (at < last && i8x16.all_true(v128.load(at))) at += 16;
-  store<u8>(out, u8(i8x16.all_true(v128.load(min(at, last)))));
+  const end = at + count;
+  while (end - at >= 16 && i8x16.all_true(v128.load(at))) at += 16;
+  while (at !== end && load<u8>(at) !== 0) at++;
+  store<u8>(out, u8(at === end));
   return true;
 }
