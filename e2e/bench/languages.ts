@@ -15,10 +15,6 @@ const lull = `node "${fileURLToPath(new URL('../../dist/terminal/main.js', impor
 const seeds = Array.from({ length: items }, (_, seed) => seed).join(' ');
 
 const map = (file: string) => `${lull} map ${file} --range 0..${items} --quiet`;
-const python = (module: string) => ({
-  native: `python3 -c 'from ${module} import run\nfor seed in range(${items}): print(run(seed))'`,
-  donated: map(`${module}.py`),
-});
 const commands = {
   TypeScript: {
     native: `node --input-type=module -e 'import run from "./outbreaks.mjs"; for (let seed = 0; seed < ${items}; seed++) console.log(String(run(seed)))'`,
@@ -28,8 +24,10 @@ const commands = {
     native: `for seed in ${seeds}; do ./native $seed; done`,
     donated: `${lull} run --quiet 'outbreaks {}' ::: ${seeds}`,
   },
-  Python: python('outbreaks'),
-  NumPy: python('outbreaks_numpy'),
+  Python: {
+    native: `python3 -c 'from outbreaks import run\nfor seed in range(${items}): print(run(seed))'`,
+    donated: map('outbreaks.py'),
+  },
 };
 
 export async function languages(site: string): Promise<void> {

@@ -25,6 +25,7 @@ import { languages } from './languages.ts';
 import { longLine } from './long-line.ts';
 import { million } from './million-items.ts';
 import { optimiser } from './optimiser-rounds.ts';
+import { numpyPrograms } from './numpy.ts';
 import { packages } from './packages.ts';
 import { pages } from './page-load.ts';
 import { pausing } from './pausing.ts';
@@ -82,6 +83,7 @@ const figures = [
   'results',
   'dask',
   'languages',
+  'numpy',
   'packages',
   'once',
   'payoff',
@@ -174,6 +176,7 @@ try {
     await donate((await open()).page);
     await languages(server.url);
   });
+  await measure('numpy', numpyPrograms);
   await measure('packages', async () => {
     await donate((await open()).page);
     await packages(server.url);
