@@ -51,7 +51,10 @@ export const loops: readonly Loop[] = [
   unary('rint', 'fd', 'v128.nearest<T>(x)'),
   rows('T->d')('absolute', 'D', 'hypotenuse(x, y)'),
 
-  binary('add', 'l', 'i32x4.add(x, y)', { wrapped: 'wrappedSum(x, y, result)', reduction: 'decline' }),
+  binary('add', 'l', 'i32x4.add(x, y)', {
+    wrapped: 'wrappedSum(x, y, result)',
+    reduction: 'decline',
+  }),
   binary('subtract', 'l', 'i32x4.sub(x, y)', { wrapped: 'wrappedSum(result, y, x)' }),
   binary('multiply', 'l', 'i32x4.mul(x, y)', { wrapped: 'wrappedProduct(x, y, result)' }),
   unary('square', 'l', 'i32x4.mul(x, x)', { wrapped: 'wrappedProduct(x, x, result)' }),
