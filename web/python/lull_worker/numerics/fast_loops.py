@@ -96,7 +96,8 @@ def _speed_up_sorting(native: Native) -> None:
 
 def _speed_up_random_numbers(native: Native) -> None:
     random = native.numpy.random
-    legacy, generator = random.RandomState(0), random.default_rng(0)
+    # `RandomState(0)` would first draw entropy, and so shift the numbers that a seeded job gets.
+    legacy, generator = random.RandomState(random.MT19937(0)), random.default_rng(0)
     for name, source in (("Twister", legacy._bit_generator), ("Pcg", generator.bit_generator)):
         functions = native.words(native.open_capsule(source.capsule))
         native.slot(f"{name}Double").value = functions[_NEXT_DOUBLE]
