@@ -1,7 +1,7 @@
 // Installs a job's wheels. Pyodide's own installer spends most of its time on system calls, each of
 // which resolves a path, so this one puts the files straight into the folders of Emscripten's MEMFS.
 import type { PyodideAPI } from 'pyodide';
-import type { PyCallable } from 'pyodide/ffi';
+import type { PyCallable, PyProxy } from 'pyodide/ffi';
 import { withReadAhead } from '../../../web/kernel/lib/async/with-read-ahead.ts';
 import { concatBytes } from '../../../web/kernel/lib/bytes/bytes.ts';
 import type { EngineContext } from '../engine.ts';
@@ -24,9 +24,7 @@ export async function installPackages(
     const { path, content } = next;
     // A few packages need a library that is not a wheel.
     const folder = path.endsWith('.zip') ? '/usr/lib' : sitePackages;
-    unpack ??= python.runPython(`${unpackPackage}\nunpack_package`, {
-      globals: python.toPy({}),
-    }) as PyCallable;
+    unpack ??= unpackerIn(python);
     try {
       for (const library of unpack(content, path, folder, writerInto(python, folder)) as string[])
         await (python as unknown as Internals)._api.loadDynlib(library);
@@ -34,6 +32,18 @@ export async function installPackages(
       throw explainInstallError(error, path);
     }
   }
+  unpack?.destroy();
+}
+
+/**
+ * Both proxies must be destroyed. If they were left to JavaScript's collector, the addresses of
+ * later objects would differ between the donors of a checked job.
+ */
+function unpackerIn(python: PyodideAPI): PyCallable {
+  const globals = python.toPy({}) as PyProxy;
+  const unpack = python.runPython(`${unpackPackage}\nunpack_package`, { globals }) as PyCallable;
+  globals.destroy();
+  return unpack;
 }
 
 async function* packagesOf({ shared, read }: EngineContext) {
