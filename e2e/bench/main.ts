@@ -31,6 +31,7 @@ import { pages } from './page-load.ts';
 import { pausing } from './pausing.ts';
 import { payoff } from './payoff.ts';
 import { feed, rounds } from './pool-rounds.ts';
+import { firstForest, firstItem } from './python-start.ts';
 import { safepoints } from './safepoints.ts';
 import { intervalText, report } from './report.ts';
 import { results } from './results.ts';
@@ -93,6 +94,8 @@ const figures = [
   'feed',
   'ising',
   'start',
+  'warmup',
+  'forest',
   'line',
   'runtime',
 ] as const;
@@ -108,7 +111,9 @@ const pairs = 10;
 const efficiencyPairs = 7;
 const needsWheels =
   wanted.size === 0 ||
-  ['dask', 'languages', 'packages', 'once', 'start', 'donor'].some((name) => wanted.has(name));
+  ['dask', 'languages', 'packages', 'once', 'start', 'forest', 'donor'].some((name) =>
+    wanted.has(name),
+  );
 const server = await startServer(needsWheels ? await siteWithWheels() : {});
 const profiles: Profile[] = [];
 const open = async () => {
@@ -195,6 +200,8 @@ try {
   await measure('feed', feed);
   await measure('ising', smallOperations);
   await measure('start', async () => coldStart(server.url, (await open()).page));
+  await measure('warmup', () => firstItem(server));
+  await measure('forest', () => firstForest(server));
   await measure('runtime', async () => slowRuntime(server, (await open()).page));
 } finally {
   await server.stop();
