@@ -59,7 +59,7 @@ test('a CSV whose input is lost comes with one notice', async () => {
   });
 });
 
-test("a failure has its fields, with mapped stacks, and none that would break Python's client", async () => {
+test('a failure has its fields, with mapped stacks, and none that typed JSON would misread', async () => {
   const texts = { name: 'Error', message: 'no', stack: 'code:1:1' };
   const error = { ...texts, input: 1, code: 7, index: 2, $meta: 3, cause: texts };
   const job = {
@@ -75,7 +75,7 @@ test("a failure has its fields, with mapped stacks, and none that would break Py
   }
   const stack = 'job.ts';
   expect(await errorIn('full')).toEqual({ ...error, stack, cause: { ...texts, stack } });
-  expect(await errorIn('typed')).toEqual({ ...texts, input: 1, code: 7, cause: texts });
+  expect(await errorIn('typed')).toEqual({ ...texts, input: 1, code: 7, index: 2, cause: texts });
 });
 
 test('each item of a job from the form keeps its own files, even under one path', async () => {
