@@ -41,16 +41,17 @@ function warningsOf(line: string): string[] {
 }
 
 test.each([
-  ['map job.mjs --replicas 3', '--replicas has no effect on "lull map".'],
-  ['map job.mjs --invited', '--invited has no effect on "lull map".'],
-  ['--port 9000 map job.mjs', '--port has no effect on "lull map".'],
-  ['host app.mjs --redundancy 5', '--redundancy has no effect on "lull host".'],
   ['start --from Ada', '--from has no effect without --private.'],
   ['map job.mjs --sheet Data', '--sheet has no effect without --table.'],
   ['map job.mjs --range 0..1 --lines', '--lines has no effect with --range or --table.'],
 ])('lull %s continues with a warning', (line, warning) => {
   expect(warningsOf(line)).toEqual([warning]);
 });
+
+test.each(['map job.mjs --replicas 3', '--port 9000 map job.mjs', 'host app.mjs --redundancy 5'])(
+  'lull %s is refused, because the flag belongs to another command',
+  (line) => expect(() => warningsOf(line)).toThrow('Unknown option'),
+);
 
 test('an invitation that is too long is refused', () => {
   expect(() => parseArguments(['start', '--invite', '--purpose', 'x'.repeat(201)], {})).toThrow(

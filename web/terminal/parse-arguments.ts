@@ -9,7 +9,6 @@ import { donors } from './commands/donors.ts';
 import { gateway } from './commands/gateway.ts';
 import { isListSeparator } from './commands/input-flags.ts';
 import { jobCommands } from './commands/jobs.ts';
-import { parallelFlags } from './commands/parallel-flags.ts';
 import { prepare } from './commands/prepare.ts';
 import { rows } from './commands/rows.ts';
 import { peerCommands } from './commands/services.ts';
@@ -68,12 +67,7 @@ Exit codes:
 const ownFlags = ({ flags }: CommandDefinition<unknown>) =>
   Object.values(flags).flatMap((group) => Object.keys(group));
 
-const ownFlagNames = (definition: CommandDefinition<unknown>) => [
-  ...ownFlags(definition).map(flagName),
-  ...Object.values(definition.hiddenFlags ?? {}),
-];
-
-/** The flags of all commands. Scripts may pass any of them to any command, even before its name. */
+/** The flags of all commands. They may stand before the command's name. */
 const allFlags = new Map(definitions.flatMap(ownFlags).map((flag) => [flagName(flag), flag]));
 
 /** `warn` is called for flags and variables that have no effect. @throws UsageError, LullError */
@@ -112,11 +106,6 @@ export function parseArguments(
           for (const name of names)
             if (flagValues.delete(name)) warn(`--${name} has no effect ${reason}.`);
         };
-        const own = ownFlagNames(definition);
-        ignore(
-          [...flagValues.keys()].filter((name) => !own.includes(name)),
-          `on "lull ${definition.name}"`,
-        );
         const expand = (paths: readonly string[]) =>
           paths.flatMap((path) => expandWildcards(path, platform));
         if (flagValues.has('shared')) flagValues.set('shared', expand(flagValues.get('shared')!));
@@ -176,10 +165,6 @@ function define(
       add(new Option(flag, help).helpGroup(`${heading}:`));
   for (const [flag, alias] of Object.entries(definition.hiddenFlags ?? {}))
     add(new Option(flag).hideHelp(), alias);
-  const own = ownFlagNames(definition);
-  // Ignoring --dry-run would do just what the user wants to avoid.
-  for (const [flag, foreign] of allFlags)
-    if (!own.includes(flag) && !(foreign in parallelFlags)) add(new Option(foreign).hideHelp());
 }
 
 /** The parser expects a command's flags after its name. */
