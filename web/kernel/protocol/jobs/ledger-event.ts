@@ -122,7 +122,7 @@ export const eventBodySchema = v.variant('kind', [
     result: objectIdSchema,
     /**
      * SHA-256 of (SHA-256 of the end offsets, SHA-256 of the bytes) of the packed values of
-     * `range`. Equal results have equal hashes, whoever ran them. An unchecked job may have zeros.
+     * `range`. Equal results have equal hashes, whoever ran them.
      */
     resultHash: hashSchema,
     tookMs: amount,

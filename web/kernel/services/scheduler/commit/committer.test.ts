@@ -1,8 +1,6 @@
 // When a result is announced: the committer and the real durability service, among stubs.
 import { expect, test } from 'vitest';
-import { encodeResultBlob } from '../../../formats/result-blob-codec.ts';
 import { FaultError } from '../../../lib/outcome.ts';
-import { hashOfPacked } from '../../../lib/verification/result-hash.ts';
 import { blocksContract } from '../../../protocol/contracts/blocks.ts';
 import { ledgerContract } from '../../../protocol/contracts/ledger.ts';
 import { membershipContract, type Member } from '../../../protocol/contracts/membership.ts';
@@ -64,7 +62,7 @@ function setUp({ held, hasStore = true }: { held: number; hasStore?: boolean }) 
   const run = { ...item, batch: null, bytes: new Uint8Array(1), tookMs: 1 };
   const results = [{ ...item, round: 0, resultHash: hexNumber(4) }];
   const publish = () => committer.publish(someJob, manifest, null, run, results);
-  return { clock, group, submitter, committer, publish };
+  return { clock, group, submitter, publish };
 }
 
 test.each([
@@ -114,21 +112,4 @@ test("the submitter's store counts as a second one, as it accepts its own result
   expect(group.announced).toBe(0);
   group.held = 2;
   expect(await clock.finish(publishing, 1_000)).toBe(true);
-});
-
-test.each([
-  [1, false],
-  [2, true],
-  ['adaptive', true],
-  ['audited', true],
-] as const)('with redundancy %s, the values are hashed: %s', async (redundancy, isHashed) => {
-  const { committer } = setUp({ held: 2 });
-  const values = { ends: Uint32Array.of(1), bytes: Uint8Array.of(7) };
-  const blob = { first: 0, values, tookMs: Float32Array.of(1), errors: [], logs: [] };
-  const range: [number, number] = [0, 1];
-  const run = { range, failed: [], batch: null, bytes: encodeResultBlob(blob), tookMs: 1 };
-  const [result] = await committer.planResults(manifestOf(1, { redundancy }), run, [
-    { range, round: 0 },
-  ]);
-  expect(result!.resultHash === hashOfPacked(values)).toBe(isHashed);
 });

@@ -17,7 +17,7 @@ import { blocksClient } from '../../../clients/blocks.ts';
 import { durabilityClient } from '../../../clients/durability.ts';
 import { ledgerClient } from '../../../clients/ledger.ts';
 import type { EventBody } from '../../../protocol/jobs/ledger-event.ts';
-import { isAudited, isVoted, type JobManifest } from '../../../protocol/jobs/job-manifest.ts';
+import { isVoted, type JobManifest } from '../../../protocol/jobs/job-manifest.ts';
 import { longestPhases, type Phase } from '../../../protocol/jobs/phases.ts';
 import type { Lane } from '../../../protocol/checkpoints/lane.ts';
 import { jobTagOf } from '../../../protocol/objects/retention-record.ts';
@@ -40,8 +40,6 @@ const storeBytesPerMs = 10;
 const quickUploadMs = 250;
 /** Storing a result waits for disks about this many times as long as storing an event does. */
 const eventsPerStore = 3;
-/** Only checks read `resultHash`. The object's own hashes protect the result on its way. */
-const noHash = '0'.repeat(64);
 
 export interface FinishedRun {
   readonly range: Range;
@@ -121,12 +119,7 @@ export class Committer {
       const { range } = event;
       const values = slicePacked(blob.values, range[0] - blob.first, range[1] - blob.first);
       const near = isVoted(manifest) ? { near: nearHashOf(manifest, values) } : {};
-      const isCompared = isVoted(manifest) || isAudited(manifest);
-      results.push({
-        ...event,
-        resultHash: isCompared ? await this.#hash(values) : noHash,
-        ...near,
-      });
+      results.push({ ...event, resultHash: await this.#hash(values), ...near });
     }
     return results;
   }
