@@ -23,7 +23,6 @@ import type { RosterTotals } from '../kernel/protocol/contracts/roster-listing.t
 import { storeNodeReason } from '../kernel/protocol/donors/offer.ts';
 import type { Cancel } from '../kernel/platform.ts';
 import type { Bus } from '../kernel/service.ts';
-import { membershipClient } from '../kernel/clients/membership.ts';
 import { GroupObserver } from './sources/group-observer.ts';
 import { withConcurrency, withRepair, type NetworkHistory } from './sources/network-history.ts';
 import type { DatedRoster } from './sources/roster-changes.ts';
@@ -277,7 +276,7 @@ const knowsProgress = ({ members: [self, ...others] }: GroupView): boolean =>
 function recordNetworkHistory(bus: Bus, store: SnapshotStore): Cancel[] {
   const update = (change: (history: NetworkHistory) => NetworkHistory) =>
     store.setState(({ networkHistory }) => ({ networkHistory: change(networkHistory) }));
-  const observer = new GroupObserver(update, () => membershipClient.awaitContacts(bus));
+  const observer = new GroupObserver(update, () => bus.ask(membershipContract.awaitContacts, {}));
   return [
     bus.watch(membershipContract, 'view', (view) => observer.onView(view)),
     bus.watch(groupsContract, 'view', (groups) => observer.onGroups(groups)),

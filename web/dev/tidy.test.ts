@@ -715,18 +715,18 @@ const schemasOf = (module: Record<string, unknown>) =>
   );
 
 /** The operations and publications of a service that other tabs can reach. */
-const remoteOf = ({ name, resources, publishes, memberPublications = [] }: Contract) => ({
-  name,
-  publishes: Object.fromEntries(memberPublications.map((key) => [key, publishes[key]])),
-  resources: Object.fromEntries(
-    Object.entries(resources).map(([resource, operations]) => [
-      resource,
-      Object.fromEntries(
-        Object.entries(operations).filter(([, operation]) => operation?.access !== 'local'),
-      ),
-    ]),
-  ),
-});
+function remoteOf({ name, operations, publishes, memberPublications = [] }: Contract) {
+  const resources: Record<string, Record<string, unknown>> = {};
+  for (const { service: _, name: __, resource, verb, ...declared } of operations) {
+    resources[resource] ??= {};
+    if (declared.access !== 'local') resources[resource][verb] = declared;
+  }
+  return {
+    name,
+    publishes: Object.fromEntries(memberPublications.map((key) => [key, publishes[key]])),
+    resources,
+  };
+}
 
 /** A schema as plain data: what it accepts, without the implementation. */
 function shape(part: unknown): unknown {

@@ -3,7 +3,7 @@
 import type { PeerId } from './lib/ids.ts';
 import { failure, type Outcome } from './lib/outcome.ts';
 import { heartbeatTimeoutMs } from './limits.ts';
-import { ledgerClient } from './clients/ledger.ts';
+import { ledgerContract } from './protocol/contracts/ledger.ts';
 import type { Clock } from './platform.ts';
 import { Timer } from './runtime/timer.ts';
 import type { Bus } from './service.ts';
@@ -20,8 +20,8 @@ export function whileResponsive<T>(
   return new Promise((resolve, reject) => {
     let isPending = true;
     const probe = async () => {
-      const reply = await ledgerClient.listRepresentedGroups(
-        bus,
+      const reply = await bus.ask(
+        ledgerContract.listRepresentedGroups,
         {},
         { peer, timeoutMs: heartbeatTimeoutMs },
       );

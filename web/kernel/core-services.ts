@@ -3,7 +3,7 @@ import type { Dispatcher } from './dispatcher.ts';
 import { FaultError, unwrap } from './lib/outcome.ts';
 import { userServicesMax } from './limits.ts';
 import type { Clock } from './platform.ts';
-import { operation } from './protocol/contract.ts';
+import { contract, operation } from './protocol/contract.ts';
 import { clockContract, clockStepMs } from './protocol/contracts/clock.ts';
 import {
   kernelContract,
@@ -11,7 +11,6 @@ import {
   type UserListener,
 } from './protocol/contracts/kernel.ts';
 import { empty } from './protocol/schemas.ts';
-import type { RequestVerb } from './protocol/transport/request-verbs.ts';
 import { WithBuffers, type Call, type Service } from './service.ts';
 import type { Registration } from './uri-manager.ts';
 
@@ -22,29 +21,25 @@ export function kernelService(dispatcher: Dispatcher): Service<typeof kernelCont
   return {
     contract: kernelContract,
     handlers: {
-      services: {
-        query: () => dispatcher.listServices(),
-        create: ({ name, resources, listener }) => {
-          if (registrations.size >= userServicesMax)
-            throw new FaultError('overloaded', `A peer may register ${userServicesMax} services.`);
-          const service = userService(name ?? dispatcher.uris.unusedName(), resources, listener);
-          const registration = unwrap(dispatcher.register(service));
-          registrations.set(registration.name, registration);
-          publish();
-          return { name: registration.name };
-        },
-        delete: ({ name }) => {
-          registrations.get(name)?.remove();
-          registrations.delete(name);
-          publish();
-          return {};
-        },
+      listServices: () => dispatcher.listServices(),
+      registerService: ({ name, resources, listener }) => {
+        if (registrations.size >= userServicesMax)
+          throw new FaultError('overloaded', `A peer may register ${userServicesMax} services.`);
+        const service = userService(name ?? dispatcher.uris.unusedName(), resources, listener);
+        const registration = unwrap(dispatcher.register(service));
+        registrations.set(registration.name, registration);
+        publish();
+        return { name: registration.name };
       },
-      requests: {
-        submit: async ({ uri, verb, timeoutMs }, { buffers }) => {
-          const answer = unwrap(await dispatcher.askAsUser(uri, verb, { buffers, timeoutMs }));
-          return new WithBuffers(answer.body, answer.buffers);
-        },
+      removeService: ({ name }) => {
+        registrations.get(name)?.remove();
+        registrations.delete(name);
+        publish();
+        return {};
+      },
+      requestAsUser: async ({ uri, verb, timeoutMs }, { buffers }) => {
+        const answer = unwrap(await dispatcher.askAsUser(uri, verb, { buffers, timeoutMs }));
+        return new WithBuffers(answer.body, answer.buffers);
       },
     },
     start: () => undefined,
@@ -52,27 +47,31 @@ export function kernelService(dispatcher: Dispatcher): Service<typeof kernelCont
 }
 
 function userService(name: string, resources: PublicResources, listener: UserListener): Service {
-  const tableOf = <T>(entry: (resource: string, verb: RequestVerb) => T) =>
-    Object.fromEntries(
-      Object.entries(resources).map(([resource, verbs]) => [
-        resource,
-        Object.fromEntries(verbs.map((verb) => [verb, entry(resource, verb)])),
-      ]),
-    );
-  const handlers = tableOf((resource, verb) => async (_: unknown, call: Call) => {
-    const { from: peer, identity, path, buffers, timeoutMs } = call;
-    const request = { resource, verb, path, value: buffers[0], peer, identity, timeoutMs };
-    return new WithBuffers({}, [await listener(request)]);
-  });
+  const routes = Object.entries(resources).flatMap(([resource, verbs]) =>
+    verbs.map((verb) => ({ resource, verb, route: `${resource}/${verb}` as const })),
+  );
+  const operations = routes.map(
+    ({ route }) => [route, operation(route, 'public', empty, empty)] as const,
+  );
+  const handlers = routes.map(
+    ({ resource, verb, route }) =>
+      [
+        route,
+        async (_: unknown, { from: peer, identity, path, buffers, timeoutMs }: Call) => {
+          const request = { resource, verb, path, value: buffers[0], peer, identity, timeoutMs };
+          return new WithBuffers({}, [await listener(request)]);
+        },
+      ] as const,
+  );
   return {
-    contract: { name, resources: tableOf(() => operation('public', empty, empty)), publishes: {} },
-    handlers,
+    contract: contract({ name, operations: Object.fromEntries(operations), publishes: {} }),
+    handlers: Object.fromEntries(handlers),
     start: () => undefined,
   };
 }
 
 export const clockService = (clock: Clock): Service<typeof clockContract> => ({
   contract: clockContract,
-  handlers: { time: { get: () => Math.floor(clock.wall() / clockStepMs) * clockStepMs } },
+  handlers: { getTime: () => Math.floor(clock.wall() / clockStepMs) * clockStepMs },
   start: () => undefined,
 });

@@ -22,19 +22,23 @@ import { VirtualClock } from './testing/virtual-clock.ts';
 
 const deskContract = contract({
   name: 'desk',
-  resources: {
-    papers: {
-      get: operation(
-        'member',
-        v.strictObject({ data: bufferIndex }),
-        v.strictObject({ data: bufferIndex }),
-      ),
-      query: operation('member', v.strictObject({ n: natural }), v.strictObject({ n: natural })),
-      lookup: operation('member', empty, empty),
-      delete: operation('local', empty, empty),
-      drop: operation('member', empty, empty),
-      submit: operation('member', empty, empty),
-    },
+  operations: {
+    getPapers: operation(
+      'papers/get',
+      'member',
+      v.strictObject({ data: bufferIndex }),
+      v.strictObject({ data: bufferIndex }),
+    ),
+    queryPapers: operation(
+      'papers/query',
+      'member',
+      v.strictObject({ n: natural }),
+      v.strictObject({ n: natural }),
+    ),
+    lookupPapers: operation('papers/lookup', 'member', empty, empty),
+    deletePapers: operation('papers/delete', 'local', empty, empty),
+    dropPapers: operation('papers/drop', 'member', empty, empty),
+    submitPapers: operation('papers/submit', 'member', empty, empty),
   },
   publishes: { count: v.strictObject({ n: natural }) },
   memberPublications: ['count'],
@@ -61,17 +65,15 @@ function setUp() {
   const desk: Service<typeof deskContract> = {
     contract: deskContract,
     handlers: {
-      papers: {
-        get: ({ data }, call) => new WithBuffers({ data: 0 }, [call.buffers[data]!]),
-        query: ({ n }) => ({ n: n + 1 }),
-        lookup: () => new Promise(() => undefined),
-        delete: () => ({}),
-        drop: () => {
-          throw new FaultError('conflict', 'Somebody else owns it.');
-        },
-        submit: () => {
-          throw new Error('a bug');
-        },
+      getPapers: ({ data }, call) => new WithBuffers({ data: 0 }, [call.buffers[data]!]),
+      queryPapers: ({ n }) => ({ n: n + 1 }),
+      lookupPapers: () => new Promise(() => undefined),
+      deletePapers: () => ({}),
+      dropPapers: () => {
+        throw new FaultError('conflict', 'Somebody else owns it.');
+      },
+      submitPapers: () => {
+        throw new Error('a bug');
       },
     },
     start: () => undefined,
@@ -117,7 +119,7 @@ const codeOf = (outcome: Outcome<unknown>) => (outcome.ok ? 'ok' : outcome.fault
 test('two services of one tab exchange 64 MiB without a copy', async () => {
   const { bus } = setUp();
   const large = new Uint8Array(64 * 1024 * 1024);
-  const answer = await bus.ask(deskContract, 'papers', 'get', { data: 0 }, { buffers: [large] });
+  const answer = await bus.ask(deskContract.getPapers, { data: 0 }, { buffers: [large] });
   if (!answer.ok) throw new Error(answer.fault.message);
   expect(answer.value.buffers[0]).toBe(large);
   expect(answer.value.buffers[0]!.buffer === large.buffer).toBe(true);
@@ -126,7 +128,7 @@ test('two services of one tab exchange 64 MiB without a copy', async () => {
 test('a local request waits for a slow service, until the kernel stops', async () => {
   const { clock, bus, dispatcher } = setUp();
   const codes: string[] = [];
-  void bus.ask(deskContract, 'papers', 'lookup', {}).then((reply) => codes.push(codeOf(reply)));
+  void bus.ask(deskContract.lookupPapers, {}).then((reply) => codes.push(codeOf(reply)));
   await clock.advance(60_000);
   expect(codes).toEqual([]);
   dispatcher.abortRequests();
@@ -136,30 +138,26 @@ test('a local request waits for a slow service, until the kernel stops', async (
 
 test('every local failure is a typed fault', async () => {
   const { clock, bus, dispatcher, reports } = setUp();
+  expect(codeOf(await bus.ask({ ...deskContract.queryPapers, service: 'attic' }, { n: 1 }))).toBe(
+    'unknown-uri',
+  );
   expect(
-    codeOf(
-      await bus.ask({ ...deskContract, name: 'attic' as 'desk' }, 'papers', 'query', { n: 1 }),
-    ),
+    codeOf(await bus.ask({ ...deskContract.queryPapers, resource: 'drawers' }, { n: 1 })),
   ).toBe('unknown-uri');
-  expect(codeOf(await bus.ask(deskContract, 'drawers' as 'papers', 'query', { n: 1 }))).toBe(
+  expect(codeOf(await bus.ask({ ...deskContract.queryPapers, verb: 'upsert' }, { n: 1 }))).toBe(
     'unknown-uri',
   );
-  expect(codeOf(await bus.ask(deskContract, 'papers', 'upsert' as 'query', { n: 1 }))).toBe(
-    'unknown-uri',
-  );
-  expect(codeOf(await bus.ask(deskContract, 'toString' as 'papers', 'query', { n: 1 }))).toBe(
-    'unknown-uri',
-  );
-  expect(codeOf(await bus.ask(deskContract, 'papers', 'drop', {}))).toBe('conflict');
   expect(
-    codeOf(await clock.finish(bus.ask(deskContract, 'papers', 'lookup', {}, { timeoutMs: 100 }))),
+    codeOf(await bus.ask({ ...deskContract.queryPapers, resource: 'toString' }, { n: 1 })),
+  ).toBe('unknown-uri');
+  expect(codeOf(await bus.ask(deskContract.dropPapers, {}))).toBe('conflict');
+  expect(
+    codeOf(await clock.finish(bus.ask(deskContract.lookupPapers, {}, { timeoutMs: 100 }))),
   ).toBe('too-late');
   expect(
     codeOf(
       await bus.ask(
-        deskContract,
-        'papers',
-        'get',
+        deskContract.getPapers,
         { data: 0 },
         { buffers: Array.from({ length: 65 }, () => new Uint8Array(1)) },
       ),
@@ -168,18 +166,16 @@ test('every local failure is a typed fault', async () => {
   expect(
     codeOf(
       await bus.ask(
-        deskContract,
-        'papers',
-        'query',
+        deskContract.queryPapers,
         { n: 1 },
         { peer: makePeerId(testSigner('x').identity, new Uint8Array(8)) },
       ),
     ),
   ).toBe('unreachable');
   expect(reports).toEqual([]);
-  expect(codeOf(await bus.ask(deskContract, 'papers', 'submit', {}))).toBe('internal');
+  expect(codeOf(await bus.ask(deskContract.submitPapers, {}))).toBe('internal');
   expect(reports).toMatchObject([{ level: 'bug' }]);
-  expect(codeOf(await bus.ask(deskContract, 'papers', 'query', { n: 1 }))).toBe('ok');
+  expect(codeOf(await bus.ask(deskContract.queryPapers, { n: 1 }))).toBe('ok');
   expect(dispatcher.uris.names()).toEqual(['desk']);
 });
 
@@ -205,9 +201,9 @@ test('a remote message is validated, and limited to member access', async () => 
 test('a service refuses requests beyond its limit, and recovers', async () => {
   const { clock, bus } = setUp();
   const waiting = Array.from({ length: pendingPerServiceMax }, () =>
-    bus.ask(deskContract, 'papers', 'lookup', {}, { timeoutMs: 100 }),
+    bus.ask(deskContract.lookupPapers, {}, { timeoutMs: 100 }),
   );
-  expect(codeOf(await bus.ask(deskContract, 'papers', 'query', { n: 1 }))).toBe('overloaded');
+  expect(codeOf(await bus.ask(deskContract.queryPapers, { n: 1 }))).toBe('overloaded');
   await clock.finish(Promise.all(waiting));
 });
 
@@ -281,16 +277,10 @@ test('a remote subscriber gets updates until it is gone', async () => {
 test('"self" resolves to this tab, and "group" to any peer that offers the service', async () => {
   const { bus, dispatcher, bob } = setUp();
   const asked: PeerId[] = [];
-  expect(codeOf(await bus.ask(deskContract, 'papers', 'query', { n: 1 }, { peer: 'self' }))).toBe(
-    'ok',
-  );
-  expect(codeOf(await bus.ask(deskContract, 'papers', 'query', { n: 1 }, { peer: 'group' }))).toBe(
-    'ok',
-  );
-  const attic = { ...deskContract, name: 'attic' as 'desk' };
-  expect(codeOf(await bus.ask(attic, 'papers', 'query', { n: 1 }, { peer: 'group' }))).toBe(
-    'unreachable',
-  );
+  expect(codeOf(await bus.ask(deskContract.queryPapers, { n: 1 }, { peer: 'self' }))).toBe('ok');
+  expect(codeOf(await bus.ask(deskContract.queryPapers, { n: 1 }, { peer: 'group' }))).toBe('ok');
+  const attic = { ...deskContract.queryPapers, service: 'attic' };
+  expect(codeOf(await bus.ask(attic, { n: 1 }, { peer: 'group' }))).toBe('unreachable');
   dispatcher.connect({
     send: (peer) => {
       asked.push(peer);
@@ -298,7 +288,7 @@ test('"self" resolves to this tab, and "group" to any peer that offers the servi
     },
     anyPeer: () => bob.peer,
   });
-  expect(codeOf(await bus.ask(attic, 'papers', 'query', { n: 1 }, { peer: 'group' }))).toBe('ok');
+  expect(codeOf(await bus.ask(attic, { n: 1 }, { peer: 'group' }))).toBe('ok');
   expect(asked).toEqual([bob.peer]);
 });
 
@@ -308,7 +298,7 @@ test('a remote response that violates the contract is malformed', async () => {
     send: () => Promise.resolve(success({ body: { n: 'many' }, buffers: [] })),
     anyPeer: () => undefined,
   });
-  expect(codeOf(await bus.ask(deskContract, 'papers', 'query', { n: 1 }, { peer: bob.peer }))).toBe(
+  expect(codeOf(await bus.ask(deskContract.queryPapers, { n: 1 }, { peer: bob.peer }))).toBe(
     'malformed',
   );
 });

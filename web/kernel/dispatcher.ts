@@ -26,6 +26,7 @@ import {
   type AskOptions,
   type Bus,
   type Call,
+  type Handler,
   type Self,
   type Service,
   type ServiceContext,
@@ -187,14 +188,13 @@ export class Dispatcher {
   bus(from: string): Bus {
     return {
       self: this.self,
-      ask: async (contract, resource, verb, request, options = {}) => {
-        const reply = await this.#ask(from, contract, resource, verb, request, options);
+      ask: async (operation, request, options = {}) => {
+        const reply = await this.#ask(from, operation, request, options);
         return reply as Outcome<Answer<never>>;
       },
-      tell: (contract, resource, verb, request, peer) => {
-        const message = this.#message(from, peer, contract.name, resource, verb, request, 0);
-        if (peer === this.self.peer)
-          void this.#deliver(contract.name, [resource], message, this.#local);
+      tell: ({ service, resource, verb }, request, peer) => {
+        const message = this.#message(from, peer, service, resource, verb, request, 0);
+        if (peer === this.self.peer) void this.#deliver(service, [resource], message, this.#local);
         else void this.#remote?.send(peer, message);
       },
       watch: (contract, publication, listener, options) =>
@@ -221,24 +221,20 @@ export class Dispatcher {
 
   async #ask(
     from: string,
-    contract: Contract,
-    resource: string,
-    verb: Verb,
+    operation: Operation,
     request: unknown,
     options: AskOptions,
   ): Promise<Reply> {
-    const peer = this.#resolvePeer(options.peer ?? 'self', contract.name);
-    const sent = this.#send(from, peer, contract.name, resource, verb, request, options);
+    const { service, resource, verb } = operation;
+    const peer = this.#resolvePeer(options.peer ?? 'self', service);
+    const sent = this.#send(from, peer, service, resource, verb, request, options);
     if (peer === this.self.peer) return sent;
     const reply = await sent;
     if (!reply.ok) return reply;
-    const operation = operationOf(contract, resource, verb);
-    if (operation === undefined)
-      return failure('unknown-uri', `${contract.name} has no ${verb} of ${resource}.`);
     const parsed = parse(operation.reply, reply.value.body);
     return parsed.success
       ? success({ body: parsed.output, buffers: reply.value.buffers })
-      : failure('malformed', `Invalid response from ${contract.name}: ${parsed.message}`);
+      : failure('malformed', `Invalid response from ${service}: ${parsed.message}`);
   }
 
   #send(
@@ -366,7 +362,9 @@ export class Dispatcher {
     const { contract } = service;
     const { verb, buffers, deadline, trace } = message.header;
     const [resource = '', ...rest] = path;
-    const operation = operationOf(contract, resource, verb);
+    const operation = contract.operations.find(
+      (each) => each.resource === resource && each.verb === verb,
+    );
     if (operation === undefined)
       return failure('unknown-uri', `"${contract.name}" has no ${verb} of "${resource}".`);
     const approval = this.security.approveMessage(from, operation);
@@ -393,12 +391,7 @@ export class Dispatcher {
     if (isPublic && sizeOf(call.buffers) > userValueBytesMax)
       return failure('too-large', `A value may have at most ${userValueBytesMax} bytes.`);
     try {
-      const handler = (
-        service.handlers as Record<
-          string,
-          Record<string, (request: unknown, call: Call) => unknown>
-        >
-      )[resource]?.[verb];
+      const handler = (service.handlers as Record<string, Handler<Operation>>)[operation.name];
       if (handler === undefined)
         return failure(
           'unknown-uri',
@@ -553,22 +546,17 @@ export class Dispatcher {
 
 const subscribeBody = v.strictObject({ notify: v.pipe(v.string(), v.regex(/^[0-9]{1,16}$/)) });
 
-function operationOf(contract: Contract, resource: string, verb: Verb): Operation | undefined {
-  if (!Object.hasOwn(contract.resources, resource)) return undefined;
-  const operations = contract.resources[resource];
-  return operations !== undefined && Object.hasOwn(operations, verb) ? operations[verb] : undefined;
-}
-
 const callerOf = ({ header }: Message, from: Caller): Caller =>
   pathOf(header.from) === userSender ? { ...from, user: true } : from;
 
 const sizeOf = (buffers: readonly Uint8Array[]) =>
   buffers.reduce((sum, { length }) => sum + length, 0);
 
-function publicResourcesOf({ resources }: Contract): PublicResources {
-  const entries = Object.entries(resources).flatMap(([resource, operations]) => {
-    const verbs = requestVerbs.filter((verb) => operations[verb]?.access === 'public');
-    return verbs.length === 0 ? [] : [[resource, verbs] as const];
-  });
-  return Object.fromEntries(entries);
+function publicResourcesOf({ operations }: Contract): PublicResources {
+  const offered = operations.filter(({ access }) => access === 'public');
+  const verbsOf = (resource: string) =>
+    requestVerbs.filter((verb) =>
+      offered.some((each) => each.resource === resource && each.verb === verb),
+    );
+  return Object.fromEntries(offered.map(({ resource }) => [resource, verbsOf(resource)]));
 }

@@ -1,4 +1,4 @@
-import { blocksClient } from './clients/blocks.ts';
+import { blocksContract } from './protocol/contracts/blocks.ts';
 import type { IdentityId, ObjectId } from './lib/ids.ts';
 import type { Bus } from './service.ts';
 
@@ -8,7 +8,7 @@ export async function findDeleter(
   id: ObjectId,
   owner?: IdentityId,
 ): Promise<IdentityId | undefined> {
-  const reply = await blocksClient.findRetentionRecords(bus, { id });
+  const reply = await bus.ask(blocksContract.findRetentionRecords, { id });
   return (reply.ok ? reply.value.body.releases : [])
     .filter(({ subject, state }) => subject === id && state === 'deleted')
     .find((record) => owner === undefined || record.owner === owner)?.owner;

@@ -1,8 +1,8 @@
 // Finds the network's store nodes: peers that are always on, keep the data of every group, and
 // compute nothing.
 import type { GroupId, PeerId } from './lib/ids.ts';
-import { membershipClient } from './clients/membership.ts';
-import { trackerClient } from './clients/tracker.ts';
+import { membershipContract } from './protocol/contracts/membership.ts';
+import { trackerContract } from './protocol/contracts/tracker.ts';
 import { isStoreNode } from './protocol/donors/offer.ts';
 import type { Bus, ScopedBus } from './service.ts';
 
@@ -22,8 +22,8 @@ export interface StoreNode {
  */
 export async function findStoreNodes(bus: Bus): Promise<StoreNode[]> {
   const [view, found] = await Promise.all([
-    membershipClient.getView(bus),
-    trackerClient.findGroups(bus, { key: storeNodeKey }),
+    bus.ask(membershipContract.getView, {}),
+    bus.ask(trackerContract.findGroups, { key: storeNodeKey }),
   ]);
   const near = (view.ok ? view.value.body.members : [])
     .filter(

@@ -4,7 +4,7 @@ import { evictOldest } from './lib/collections/evict-oldest.ts';
 import type { GroupId, PeerId } from './lib/ids.ts';
 import { failure, type Outcome } from './lib/outcome.ts';
 import { groupPeersMax } from './limits.ts';
-import { trackerClient } from './clients/tracker.ts';
+import { trackerContract } from './protocol/contracts/tracker.ts';
 import type { Bus } from './service.ts';
 
 const cachedContactsMax = 256;
@@ -47,7 +47,7 @@ export class GroupCaller {
         ? failure('unreachable', 'No member of that group is online.')
         : await request(cached);
     if (outcome.ok) return outcome;
-    const found = await trackerClient.getContacts(this.bus, { group });
+    const found = await this.bus.ask(trackerContract.getContacts, { group });
     const passedOver = this.#passedOver.get(group) ?? [];
     const others = [
       ...new Set([...(found.ok ? found.value.body.contacts : []), ...passedOver.slice(-1)]),

@@ -54,32 +54,29 @@ function setUp() {
 
 const greetings = contract({
   name: 'greeter',
-  resources: {
-    greetings: {
-      get: operation(
-        'member',
-        v.strictObject({ name: v.string() }),
-        v.strictObject({ text: v.string() }),
-      ),
-    },
+  operations: {
+    getGreetings: operation(
+      'greetings/get',
+      'member',
+      v.strictObject({ name: v.string() }),
+      v.strictObject({ text: v.string() }),
+    ),
   },
   publishes: { said: v.strictObject({ text: v.string() }) },
 });
 const greeter: ServiceFactory<typeof greetings> = (context) => ({
   contract: greetings,
   handlers: {
-    greetings: {
-      get: ({ name }) => {
-        context.publish('said', { text: name });
-        return { text: `Hello, ${name}.` };
-      },
+    getGreetings: ({ name }) => {
+      context.publish('said', { text: name });
+      return { text: `Hello, ${name}.` };
     },
   },
   start: () => undefined,
 });
 const quiet = contract({
   name: 'quiet',
-  resources: { nothing: { get: operation('local', empty, empty) } },
+  operations: { getNothing: operation('nothing/get', 'local', empty, empty) },
   publishes: {},
 });
 
@@ -95,10 +92,10 @@ test('a boot document without a binding gives a local tab whose services work', 
   if (!kernel.ok) throw new Error(kernel.fault.message);
   expect(kernel.value.local).toBe(true);
   expect(kernel.value.services).toEqual(['greeter']);
-  const reply = await kernel.value.bus.ask(greetings, 'greetings', 'get', { name: 'Ada' });
+  const reply = await kernel.value.bus.ask(greetings.getGreetings, { name: 'Ada' });
   expect(reply).toMatchObject({ ok: true, value: { body: { text: 'Hello, Ada.' } } });
   await kernel.value.stop();
-  expect(await kernel.value.bus.ask(greetings, 'greetings', 'get', { name: 'Ada' })).toMatchObject({
+  expect(await kernel.value.bus.ask(greetings.getGreetings, { name: 'Ada' })).toMatchObject({
     ok: false,
     fault: { code: 'unknown-uri' },
   });
@@ -111,7 +108,7 @@ test('services start in dependency order and stop in reverse; stop is idempotent
     (name: string): ServiceFactory<typeof quiet> =>
     ({ scope }) => ({
       contract: { ...quiet, name: name as 'quiet' },
-      handlers: { nothing: { get: () => ({}) } },
+      handlers: { getNothing: () => ({}) },
       start: () => {
         order.push(`+${name}`);
         scope.defer(() => void order.push(`-${name}`));
@@ -137,7 +134,7 @@ test('no timer or subscription of a service outlives it', async () => {
   const calls: string[] = [];
   const listener: ServiceFactory<typeof quiet> = (context) => ({
     contract: quiet,
-    handlers: { nothing: { get: () => ({}) } },
+    handlers: { getNothing: () => ({}) },
     start: () => {
       context.platform.clock.after(1_000, () => calls.push('timer'));
       context.watch(greetings, 'said', ({ text }) => calls.push(text));
@@ -173,7 +170,7 @@ test('a service that fails or hangs at start stops the others and yields a fault
     (name: string, start: () => Promise<void>): ServiceFactory<typeof quiet> =>
     ({ scope }) => ({
       contract: { ...quiet, name: name as 'quiet' },
-      handlers: { nothing: { get: () => ({}) } },
+      handlers: { getNothing: () => ({}) },
       start: () => {
         scope.defer(() => void order.push(`-${name}`));
         return start();
@@ -225,7 +222,7 @@ test('the boot document of the site, without its binding, starts every service i
   expect(kernel.value.local).toBe(true);
   expect(kernel.value.services.toSorted()).toEqual([...serviceCatalogue.keys()].toSorted());
   await clock.advance(5_000);
-  const view = await kernel.value.bus.ask(membershipContract, 'members', 'query', {});
+  const view = await kernel.value.bus.ask(membershipContract.getView, {});
   expect(view).toMatchObject({
     ok: true,
     value: { body: { signaling: 'none', members: [{ peer: kernel.value.self.peer }] } },
@@ -256,7 +253,7 @@ test('two tabs meet through the directory, and a departure is seen immediately',
   const ada = await boot('ada');
   const bob = await boot('bob');
   const members = async () => {
-    const view = await ada.bus.ask(membershipContract, 'members', 'query', {});
+    const view = await ada.bus.ask(membershipContract.getView, {});
     return view.ok ? view.value.body.members.map(({ peer }) => peer) : [];
   };
   await clock.until(async () => (await members()).length === 2, 5_000, 'that they meet');
@@ -283,15 +280,15 @@ test('a peer that is listed while it still starts answers on its later services'
   };
   const slow: AnyServiceFactory = (context) => ({
     contract: quiet,
-    handlers: { nothing: { get: () => ({}) } },
+    handlers: { getNothing: () => ({}) },
     start: async () => void (await context.scope.sleep(3_000)),
   });
   const ada = unwrap(await clock.finish(boot('ada')));
   const booting = boot('bob', new Map([...serviceCatalogue, ['dormancy', slow]]));
   const listed = async () =>
-    unwrap(await ada.bus.ask(membershipContract, 'members', 'query', {})).body.members[1]?.peer;
+    unwrap(await ada.bus.ask(membershipContract.getView, {})).body.members[1]?.peer;
   await clock.until(async () => (await listed()) !== undefined, 2_000, 'that they meet');
-  const reply = ada.bus.ask(storageContract, 'values', 'query', {}, { peer: (await listed())! });
+  const reply = ada.bus.ask(storageContract.listValues, {}, { peer: (await listed())! });
   expect(await clock.finish(reply)).toMatchObject({ ok: true, value: { body: [] } });
   await clock.finish(Promise.all([ada.stop(), unwrap(await booting).stop()]));
 });

@@ -16,7 +16,6 @@ import { NetworkManager } from './network/network-manager.ts';
 import { networkService } from './network/network-service.ts';
 import type { Cancel, Platform } from './platform.ts';
 import { abuseContract } from './protocol/contracts/abuse.ts';
-import { networkClient } from './clients/network.ts';
 import { networkContract } from './protocol/contracts/network.ts';
 import { SecurityManager } from './security-manager.ts';
 import {
@@ -303,9 +302,9 @@ function enforceDenyList(bus: Bus, security: SecurityManager): Cancel {
         what === 'identity' || what === 'content' ? [identityId(id)] : [],
       ),
     );
-    void networkClient.listLinks(bus).then((reply) => {
+    void bus.ask(networkContract.listLinks, {}).then((reply) => {
       for (const { peer, identity } of reply.ok ? reply.value.body.links : [])
-        if (!security.admits(identity)) void networkClient.disconnect(bus, { peer });
+        if (!security.admits(identity)) void bus.ask(networkContract.disconnect, { peer });
     });
   });
 }

@@ -1,10 +1,9 @@
-import { ledgerClient } from './clients/ledger.ts';
-import type { JobSelection } from './protocol/contracts/ledger.ts';
+import { ledgerContract, type JobSelection } from './protocol/contracts/ledger.ts';
 import type { Bus } from './service.ts';
 
 const timeoutMs = 60_000;
 
 /** Has the ledger load these jobs, as far as it can. It lists them while they are in use. */
 export async function loadHistory(bus: Bus, selection: JobSelection): Promise<void> {
-  await ledgerClient.loadJobs(bus, selection, { timeoutMs });
+  await bus.ask(ledgerContract.loadJobs, selection, { timeoutMs });
 }

@@ -39,9 +39,6 @@ export function pacedEvery(
 }
 
 /** The tab does not become idle while any kind of work is `pending`. */
-export function reportWork(
-  bus: Bus,
-  work: RequestOf<typeof membershipContract, 'work', 'update'>,
-): void {
-  bus.tell(membershipContract, 'work', 'update', work, bus.self.peer);
+export function reportWork(bus: Bus, work: RequestOf<typeof membershipContract.reportWork>): void {
+  bus.tell(membershipContract.reportWork, work, bus.self.peer);
 }

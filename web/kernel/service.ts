@@ -3,8 +3,14 @@ import type { GroupId, IdentityId, PeerId } from './lib/ids.ts';
 import type { Outcome } from './lib/outcome.ts';
 import type { TrafficAllowance } from './lib/traffic-allowance.ts';
 import type { Cancel, Platform } from './platform.ts';
-import type { Contract, PublicationOf, ReplyOf, RequestOf } from './protocol/contract.ts';
-import type { Answer, Verb } from './protocol/transport/message.ts';
+import type {
+  Contract,
+  Operation,
+  PublicationOf,
+  ReplyOf,
+  RequestOf,
+} from './protocol/contract.ts';
+import type { Answer } from './protocol/transport/message.ts';
 import type { Scope } from './runtime/scope.ts';
 import type { ExpiryClock } from './runtime/expiry-clock.ts';
 
@@ -35,13 +41,13 @@ export class WithBuffers<T> {
 }
 type MaybePromise<T> = T | Promise<T>;
 
+export type Handler<O> = (
+  request: RequestOf<O>,
+  call: Call,
+) => MaybePromise<ReplyOf<O> | WithBuffers<ReplyOf<O>>>;
+
 export type Handlers<C extends Contract> = {
-  readonly [R in keyof C['resources']]: {
-    readonly [V in keyof C['resources'][R]]: (
-      request: RequestOf<C, R, V>,
-      call: Call,
-    ) => MaybePromise<ReplyOf<C, R, V> | WithBuffers<ReplyOf<C, R, V>>>;
-  };
+  readonly [Name in Exclude<keyof C, keyof Contract>]: Handler<C[Name]>;
 };
 
 export interface AskOptions {
@@ -81,32 +87,16 @@ export interface Self {
 export interface Bus {
   readonly self: Self;
   /** Never rejects. */
-  ask<
-    C extends Contract,
-    R extends keyof C['resources'] & string,
-    V extends keyof C['resources'][R] & Verb,
-  >(
-    contract: C,
-    resource: R,
-    verb: V,
-    request: RequestOf<C, R, V>,
+  ask<O extends Operation>(
+    operation: O,
+    request: RequestOf<O>,
     options?: AskOptions,
-  ): Promise<Outcome<Answer<ReplyOf<C, R, V>>>>;
+  ): Promise<Outcome<Answer<ReplyOf<O>>>>;
   /**
    * Sends a one-way message. Delivery is not confirmed, and no link is opened for it. Use it for
    * hints, and for updates that also spread in another way.
    */
-  tell<
-    C extends Contract,
-    R extends keyof C['resources'] & string,
-    V extends keyof C['resources'][R] & Verb,
-  >(
-    contract: C,
-    resource: R,
-    verb: V,
-    request: RequestOf<C, R, V>,
-    peer: PeerId,
-  ): void;
+  tell<O extends Operation>(operation: O, request: RequestOf<O>, peer: PeerId): void;
   /**
    * Subscribes until cancelled; the first call carries the latest publication. Listeners are called
    * asynchronously. Another `peer` serves only the contract's `memberPublications`.

@@ -10,6 +10,7 @@ import { itemScriptOf } from './scenario/item-scripts.ts';
 import { simPlanOf } from './scenario/plan.ts';
 import type { SimObject } from './scenario/sim-job.ts';
 import { patchHandler } from './testing/plants.ts';
+import { blocksContract } from '../kernel/protocol/contracts/blocks.ts';
 import { SimWorld, type SimWorldOptions } from './world/world.ts';
 
 /** Five tabs without faults, and a job for the first to submit. */
@@ -42,7 +43,7 @@ test('ledgers are compared only where they hold the same events', async () => {
 
 test('a read that fails before the holders are back is retried', async () => {
   let reads = 0;
-  const plant = patchHandler('blocks', 'segments', 'get', (before) => (request, call) => {
+  const plant = patchHandler(blocksContract.readSegment, (before) => (request, call) => {
     if (reads++ === 0) throw new FaultError('unreachable', 'No holder answers.');
     return before(request, call);
   });

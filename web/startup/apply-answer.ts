@@ -2,9 +2,8 @@
 // kernel follows what its user had agreed to in that network before.
 import { valueOf } from '../client/sdk/errors.ts';
 import { inUseLimits } from '../dashboard/settings/in-use-limits.ts';
-import { resourcesClient } from '../kernel/clients/resources.ts';
 import type { InviteAnswer } from '../kernel/lib/identity/invite-link.ts';
-import type { Limits } from '../kernel/protocol/contracts/resources.ts';
+import { resourcesContract, type Limits } from '../kernel/protocol/contracts/resources.ts';
 import type { Bus } from '../kernel/service.ts';
 
 /** Declines all that the invitation asks for: computing during use, and on battery. */
@@ -15,12 +14,12 @@ const context = 'The answer to the invitation could not be applied';
 
 export async function applyAnswer(bus: Bus, answer: InviteAnswer): Promise<void> {
   if (answer === 'away' || answer === 'in-use') {
-    const { limits } = valueOf(await resourcesClient.getState(bus), context).body;
+    const { limits } = valueOf(await bus.ask(resourcesContract.getState, {}), context).body;
     const change = answer === 'away' ? awayLimits : inUseLimits(limits);
-    valueOf(await resourcesClient.setLimits(bus, change, options), context);
+    valueOf(await bus.ask(resourcesContract.setLimits, change, options), context);
   }
   valueOf(
-    await resourcesClient.setConsent(bus, { donating: answer !== 'never' }, options),
+    await bus.ask(resourcesContract.setConsent, { donating: answer !== 'never' }, options),
     context,
   );
 }

@@ -4,7 +4,7 @@ import { deferred } from '../client/sdk/lib/deferred.ts';
 import { waitAtMost } from '../kernel/lib/async/wait-at-most.ts';
 import { failure, type Outcome } from '../kernel/lib/outcome.ts';
 import type { Cancel, Clock } from '../kernel/platform.ts';
-import type { Contract } from '../kernel/protocol/contract.ts';
+import type { Operation, Contract } from '../kernel/protocol/contract.ts';
 import { abuseContract } from '../kernel/protocol/contracts/abuse.ts';
 import { blocksContract } from '../kernel/protocol/contracts/blocks.ts';
 import { executorContract } from '../kernel/protocol/contracts/executor.ts';
@@ -12,15 +12,18 @@ import { resourcesContract } from '../kernel/protocol/contracts/resources.ts';
 import { schedulerContract } from '../kernel/protocol/contracts/scheduler.ts';
 import type { Bus } from '../kernel/service.ts';
 
-/** By `<service> <resource>`. */
-const forwarded = new Map<string, Contract>([
-  ['resources limits', resourcesContract],
-  ['resources pause', resourcesContract],
-  ['resources anyway', resourcesContract],
-  ['resources consent', resourcesContract],
-  ['scheduler receipts', schedulerContract],
-  ['abuse reports', abuseContract],
-]);
+const keyOf = ({ service, name }: Operation): string => `${service} ${name}`;
+
+const forwarded = new Map<string, Operation>(
+  [
+    resourcesContract.setLimits,
+    resourcesContract.pause,
+    resourcesContract.forceJob,
+    resourcesContract.setConsent,
+    schedulerContract.listReceipts,
+    abuseContract.reportJob,
+  ].map((operation) => [keyOf(operation), operation]),
+);
 
 /** By `<service> <publication>`. */
 const mirrored = new Map<string, Contract>([
@@ -40,7 +43,6 @@ interface Request {
   readonly kind: 'request';
   readonly id: string;
   readonly key: string;
-  readonly verb: string;
   readonly body: unknown;
 }
 
@@ -76,17 +78,16 @@ export function serveFollowers(
       ),
     );
   };
-  const answer = async ({ key, verb, body }: Request): Promise<Outcome<unknown>> => {
+  const answer = async ({ key, body }: Request): Promise<Outcome<unknown>> => {
+    const operation = forwarded.get(key)!;
     const { job } = body as { readonly job?: string | null };
-    if (key === 'resources anyway' && typeof job === 'string')
+    if (operation === resourcesContract.forceJob && typeof job === 'string')
       try {
         await findJob(job);
       } catch {
         return failure('not-found', 'The first Lull tab of this browser cannot find the job.');
       }
-    return bus.ask(forwarded.get(key)!, nameIn(key), verb as never, body as never, {
-      timeoutMs: replyMsMax,
-    });
+    return bus.ask(operation, body, { timeoutMs: replyMsMax });
   };
   channel.onmessage = ({ data }) => {
     if (data.kind === 'following') publishAll();
@@ -126,17 +127,17 @@ export class LeaderLink {
       self: bus.self,
       tell: (...args) => bus.tell(...args),
       watch: (...args) => bus.watch(...args),
-      ask: async (contract, resource, verb, body, options) => {
-        const key = `${contract.name} ${resource}`;
+      ask: async (operation, body, options) => {
+        const key = keyOf(operation);
         // This tab's own kernel cannot donate, so the user's choices wait for one that can.
-        if (forwarded.get(key) === resourcesContract) {
+        if (forwarded.get(key)?.service === resourcesContract.name) {
           await waitAtMost(this.clock, takeoverMsMax, this.#settled.promise);
           if (this.#isClosed) return leaderIsGone;
         }
         if (!forwarded.has(key) || this.#latest.size === 0)
-          return bus.ask(contract, resource, verb, body, options);
+          return bus.ask(operation, body, options);
         const id = `${bus.self.peer} ${this.#requests++}`;
-        return this.#send({ kind: 'request', id, key, verb, body }) as never;
+        return this.#send({ kind: 'request', id, key, body }) as never;
       },
     };
   }

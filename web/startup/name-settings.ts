@@ -3,7 +3,7 @@ import { createNameStore, onNameChange } from '../adapters/profile/name-store.ts
 import type { NameSource } from '../dashboard/shell/deps.ts';
 import type { SavedNetwork } from '../kernel/lib/identity/invite-link.ts';
 import { unwrap } from '../kernel/lib/outcome.ts';
-import { namesClient } from '../kernel/clients/names.ts';
+import { namesContract } from '../kernel/protocol/contracts/names.ts';
 import type { Bus } from '../kernel/service.ts';
 
 export interface NameSettings extends NameSource {
@@ -19,7 +19,7 @@ export function nameSettings(current: string, saved: readonly SavedNetwork[]): N
   let bus: Bus | undefined;
   const announce = () => {
     const own = store.own(current);
-    if (own !== null && bus) void namesClient.setOwnName(bus, own);
+    if (own !== null && bus) void bus.ask(namesContract.setOwnName, own);
   };
   onNameChange(current, announce);
   return {

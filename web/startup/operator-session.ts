@@ -7,7 +7,7 @@ import type { ProfileSource } from '../dashboard/sources/profile-source.ts';
 import { bytesOfHex } from '../kernel/lib/bytes/bytes.ts';
 import { isHex64 } from '../kernel/lib/ids.ts';
 import { unwrap } from '../kernel/lib/outcome.ts';
-import { abuseClient } from '../kernel/clients/abuse.ts';
+import { abuseContract } from '../kernel/protocol/contracts/abuse.ts';
 import type { Bus } from '../kernel/service.ts';
 import type { connect } from '../client/sdk/remote/connect.ts';
 import type { Net } from '../client/api/connection-types.ts';
@@ -39,7 +39,7 @@ export const operatorSession =
         },
       );
     };
-    const fetchLists = () => abuseClient.refreshLists(bus());
+    const fetchLists = () => bus().ask(abuseContract.refreshLists, {});
     await fetchLists();
     return {
       reports: () => client.reports(),

@@ -12,8 +12,8 @@ import {
   teamMarkOf,
   type Team,
 } from '../kernel/lib/identity/team-link-and-mark.ts';
-import { usageClient } from '../kernel/clients/usage.ts';
-import { schedulerClient } from '../kernel/clients/scheduler.ts';
+import { usageContract } from '../kernel/protocol/contracts/usage.ts';
+import { schedulerContract } from '../kernel/protocol/contracts/scheduler.ts';
 import type { Random } from '../kernel/platform.ts';
 import type { Bus } from '../kernel/service.ts';
 
@@ -46,7 +46,7 @@ export function teamSettings(random: Random, network: string): TeamSettings {
   const syncKernel = () => {
     if (bus === undefined) return;
     const mark = state.team === null ? null : markOf(state.team, bus.self.identity);
-    void schedulerClient.setTeam(bus, { mark });
+    void bus.ask(schedulerContract.setTeam, { mark });
   };
   const setTeam = (team: Team | null, left: Team | null = null) => {
     update({ team, left, invite: null });
@@ -91,7 +91,7 @@ export function teamSettings(random: Random, network: string): TeamSettings {
     async contributions(team) {
       if (bus === undefined) return [];
       const { contributions } = unwrap(
-        await usageClient.listTeamContributions(bus, {}, { timeoutMs: 60_000 }),
+        await bus.ask(usageContract.listTeamContributions, {}, { timeoutMs: 60_000 }),
       ).body;
       const identities = [...new Set(contributions.map(({ identity }) => identity))];
       const marks = new Map(identities.map((each) => [each, markOf(team, each)]));

@@ -5,7 +5,7 @@ import type { AddressInfo } from 'node:net';
 import { expect, onTestFinished, test } from 'vitest';
 import { RunningNetwork } from '../client/node/testing/running-network.ts';
 import { findRetentionRecord } from '../client/sdk/release/retention-records.ts';
-import { ledgerClient } from '../kernel/clients/ledger.ts';
+import { ledgerContract } from '../kernel/protocol/contracts/ledger.ts';
 import { jobId } from '../kernel/lib/ids.ts';
 import { unwrap } from '../kernel/lib/outcome.ts';
 import { isEvictable } from '../kernel/protocol/objects/retention.ts';
@@ -83,7 +83,9 @@ test('only a submitter whose output was delivered releases its job', async () =>
     const { stderr } = await lullWith({ stdout }, 'map', 'job.mjs', '--range', '0..2');
     const job = jobId(/[0-9a-f]{64}/.exec(stderr)![0]);
     expect((await lull('results', job)).stdout).toBe('0\n1\n');
-    const { jobs } = unwrap(await ledgerClient.listJobs(network.tabs[0]!.kernel.bus, { job })).body;
+    const { jobs } = unwrap(
+      await network.tabs[0]!.kernel.bus.ask(ledgerContract.listJobs, { job }),
+    ).body;
     return isEvictable(await findRetentionRecord(network.tabs[0]!.kernel.bus, jobs[0]!));
   };
   expect([await mayGo(false), await mayGo(true)]).toEqual([false, true]);

@@ -68,7 +68,7 @@ async function twoTabs({ relayDelayMs = 20, messageBytesMax = Infinity, visitors
     high,
     blockDirect: () => direct.cut(low.self.peer, high.self.peer),
     call: (from = low, to = high) =>
-      from.bus.ask(clockContract, 'time', 'get', {}, { peer: to.self.peer }),
+      from.bus.ask(clockContract.getTime, {}, { peer: to.self.peer }),
     links: () => ({ direct: direct.openLinks, relay: relay.openLinks }),
   };
 }
@@ -172,9 +172,9 @@ async function withBlackHole(messageBytesMax = 1_100) {
   const upload = async (seconds: number) => {
     const replies = [];
     for (let second = 0; second < seconds; second += 5) {
-      replies.push(low.bus.ask(clockContract, 'time', 'get', {}, options));
+      replies.push(low.bus.ask(clockContract.getTime, {}, options));
       await clock.advance(4_000);
-      await low.bus.ask(networkContract, 'links', 'drop', {});
+      await low.bus.ask(networkContract.pruneLinks, {});
       await clock.advance(1_000);
     }
     return (await clock.finish(Promise.all(replies))).map(({ ok }) => ok);
@@ -209,7 +209,7 @@ test('chunks through the relay stay small, so that a slowed transfer still shows
   unwrap(await clock.finish(call()));
   const send = vi.spyOn(relayed.find(({ dialled }) => dialled)!.data, 'send');
   const options = { peer: high.self.peer, buffers: [new Uint8Array(500_000)] };
-  await clock.finish(low.bus.ask(clockContract, 'time', 'get', {}, options));
+  await clock.finish(low.bus.ask(clockContract.getTime, {}, options));
   expect(Math.max(...send.mock.calls.map(([chunk]) => chunk.length))).toBeLessThan(17_000);
 });
 

@@ -88,7 +88,7 @@ describe('an embedding page', () => {
     await group.clock.finish(read.values().then(() => net.close()));
     await expect(net.findJobs()).rejects.toMatchObject({ code: 'aborted' });
     await group.clock.advance(2_000);
-    const known = await givers[0]!.kernel.bus.ask(blocksContract, 'releases', 'query', {});
+    const known = await givers[0]!.kernel.bus.ask(blocksContract.listRetentionRecords, {});
     expect(unwrap(known).body.releases.map(({ job }) => job)).toEqual([read.id]);
   });
 
@@ -189,7 +189,7 @@ describe('an embedding page', () => {
       expiresAt: new Date(group.clock.wall() + 3_600_000),
     });
     expect(await group.clock.finish(double(0))).toBe(0);
-    const reply = await embedded.kernel.bus.ask(ledgerContract, 'jobs', 'query', {});
+    const reply = await embedded.kernel.bus.ask(ledgerContract.listJobs, {});
     expect(unwrap(reply).body.jobs[0]!.manifest.transient).toBe(true);
   });
 

@@ -6,6 +6,7 @@ import { schedulerContract } from '../../kernel/protocol/contracts/scheduler.ts'
 import type { Bus } from '../../kernel/service.ts';
 import { TestGroup, type TestPeer } from '../../kernel/testing/test-group.ts';
 import { moduleSourceOf } from './functions/serialize-function.ts';
+import { ledgerContract } from '../../kernel/protocol/contracts/ledger.ts';
 import { lullOf } from './testing/lull-of.ts';
 
 async function groupOf(seed: string, donors: number, delayMs = 1) {
@@ -148,7 +149,7 @@ describe('the public API', () => {
     const broken: Bus = {
       ...bus,
       ask: ((...all: Parameters<Bus['ask']>) =>
-        (all[0] as unknown) === schedulerContract && all[2] === 'submit'
+        all[0] === schedulerContract.queueFirstParts
           ? Promise.resolve({
               ok: false,
               fault: { code: 'unreachable', message: 'no store could be found' },
@@ -187,9 +188,7 @@ describe('the public API', () => {
           options,
         )) as Bus['watch'],
       ask: ((...all: Parameters<Bus['ask']>) => {
-        const [contract, resource, verb] = all;
-        if (contract.name !== 'ledger' || resource !== 'jobs' || verb !== 'get')
-          return bus.ask(...all);
+        if (all[0] !== ledgerContract.fetchJob) return bus.ask(...all);
         if (!asked) {
           asked = true;
           return Promise.resolve(
@@ -218,8 +217,8 @@ describe('the public API', () => {
     const { bus } = (await group.start('newcomer')).kernel;
     let gone: unknown;
     const ask = ((...all: Parameters<Bus['ask']>) => {
-      const [contract, resource, , , options] = all;
-      if (contract.name !== 'ledger' || resource !== 'clocks') return bus.ask(...all);
+      const [{ resource }, , options] = all;
+      if (resource !== 'clocks') return bus.ask(...all);
       gone ??= options?.peer;
       return options?.peer === gone
         ? Promise.resolve({ ok: false, fault: { code: 'unreachable', message: 'gone' } })

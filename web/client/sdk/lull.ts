@@ -2,13 +2,12 @@
 // becomes the leader tab.
 import { isHex64, jobId } from '../../kernel/lib/ids.ts';
 import { nameOf } from '../../kernel/lib/identity/generated-names.ts';
-import { ledgerClient } from '../../kernel/clients/ledger.ts';
-import { membershipClient } from '../../kernel/clients/membership.ts';
-import { resourcesClient } from '../../kernel/clients/resources.ts';
-import { limitsSchema } from '../../kernel/protocol/contracts/resources.ts';
+import { ledgerContract } from '../../kernel/protocol/contracts/ledger.ts';
+import { membershipContract } from '../../kernel/protocol/contracts/membership.ts';
+import { resourcesContract, limitsSchema } from '../../kernel/protocol/contracts/resources.ts';
 import { makeUri } from '../../kernel/protocol/transport/uri.ts';
 import { slowTransferMsMax } from '../../kernel/limits.ts';
-import { durabilityClient } from '../../kernel/clients/durability.ts';
+import { durabilityContract } from '../../kernel/protocol/contracts/durability.ts';
 import { createApps } from './apps/apps-api.ts';
 import { loadHistory } from '../../kernel/load-history.ts';
 import { badInput, valueOf } from './errors.ts';
@@ -79,7 +78,7 @@ export function createLull(host: KernelHost, analyze?: Analyzer): LocalLull {
   /** Precedes each search, because members that this tab has not met yet may have the data. */
   const waitForMembers = async (): Promise<void> => {
     await host.started;
-    await membershipClient.awaitContacts(bus(), {}, { timeoutMs: membersWaitMsMax });
+    await bus().ask(membershipContract.awaitContacts, {}, { timeoutMs: membersWaitMsMax });
   };
   const ready = waitForMembers();
   // Callers need not handle this rejection.
@@ -124,12 +123,12 @@ export function createLull(host: KernelHost, analyze?: Analyzer): LocalLull {
       await host.started;
       if (limits !== undefined)
         valueOf(
-          await resourcesClient.setLimits(bus(), limits, settingOptions),
+          await bus().ask(resourcesContract.setLimits, limits, settingOptions),
           'The limits could not be set',
         );
       valueOf(
-        await resourcesClient.setConsent(
-          bus(),
+        await bus().ask(
+          resourcesContract.setConsent,
           { donating: on, ...(options?.finish === true && { finish: true }) },
           settingOptions,
         ),
@@ -158,13 +157,14 @@ export function createLull(host: KernelHost, analyze?: Analyzer): LocalLull {
       await Promise.all([
         // The ledger applies the extensions that this finds.
         findRetentionRecords(bus(), request.submitter),
-        ledgerClient.findJobs(bus(), request, { timeoutMs: searchTimeoutMs }),
+        bus().ask(ledgerContract.findJobs, request, { timeoutMs: searchTimeoutMs }),
       ]);
       // This comes last, because it also finds out which of those jobs have lost their caller.
       await loadHistory(bus(), request);
       // The ledger publishes the jobs only after a delay.
       jobs.replaceSummaries(
-        valueOf(await ledgerClient.listJobs(bus()), 'The jobs could not be listed').body.jobs,
+        valueOf(await bus().ask(ledgerContract.listJobs, {}), 'The jobs could not be listed').body
+          .jobs,
       );
       return lull.jobs();
     },
@@ -179,8 +179,8 @@ export function createLull(host: KernelHost, analyze?: Analyzer): LocalLull {
       await host.started;
       return puts.run(async () => {
         const stored = await kernel.retryOnRestart(() => uploadFile(host, data, options));
-        const status = await durabilityClient.ensureCopies(
-          bus(),
+        const status = await bus().ask(
+          durabilityContract.ensureCopies,
           { kind: 'file', id: stored.object, size: stored.size },
           { timeoutMs: slowTransferMsMax },
         );

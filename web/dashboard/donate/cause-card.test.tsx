@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { TestNetwork, tripleIn, type Tab } from '../../client/sdk/testing/test-network.ts';
-import { ledgerClient } from '../../kernel/clients/ledger.ts';
+import { ledgerContract } from '../../kernel/protocol/contracts/ledger.ts';
 import { jobId } from '../../kernel/lib/ids.ts';
 import { unwrap } from '../../kernel/lib/outcome.ts';
 import { archiveAfterMs } from '../../kernel/limits.ts';
@@ -51,9 +51,11 @@ test('a job that has arrived before its events is not shown as untouched', async
   const [owner] = [await net.join('owner', false), await net.join('donor', true)];
   const job = await net.map(30);
   await net.settle(job.done);
-  const signed = await net.settle(ledgerClient.fetchJob(owner.kernel.bus, { job: jobId(job.id) }));
+  const signed = await net.settle(
+    owner.kernel.bus.ask(ledgerContract.fetchJob, { job: jobId(job.id) }),
+  );
   const friend = await net.join('friend', false);
-  await net.settle(ledgerClient.storeJob(friend.kernel.bus, unwrap(signed).body));
+  await net.settle(friend.kernel.bus.ask(ledgerContract.storeJob, unwrap(signed).body));
   const card = openCause(net, friend);
   await card.shows('items done');
   expect(card.text).toContain('Finished: 30 of 30');

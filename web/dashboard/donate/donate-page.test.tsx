@@ -1,5 +1,5 @@
 import { expect, onTestFinished, test, vi } from 'vitest';
-import { namesClient } from '../../kernel/clients/names.ts';
+import { namesContract } from '../../kernel/protocol/contracts/names.ts';
 import { leaseMs } from '../../kernel/limits.ts';
 import { FakeOperatorClient } from '../../kernel/testing/fake-operator.ts';
 import { scriptedSandbox } from '../../kernel/testing/scripted-sandbox.ts';
@@ -384,7 +384,7 @@ test('a slider shows a limit that a script has set between its steps', async () 
 test('the history names a submitter as they have chosen', async () => {
   const net = await TestNetwork.open('chosen', { groups: 1, size: 2, script: tripleIn(200) });
   const [submitter, donor] = net.tabs as [Tab, Tab];
-  await net.settle(namesClient.setOwnName(submitter.kernel.bus, { name: '<i>Ada', at: 1 }));
+  await net.settle(submitter.kernel.bus.ask(namesContract.setOwnName, { name: '<i>Ada', at: 1 }));
   await net.settle((await net.map(2)).done);
   const page = openPage(net, donor, '/');
   await page.part('region', 'Donation history').shows('“<i>Ada”');

@@ -5,7 +5,6 @@ import { TestNetwork, type Tab } from '../../client/sdk/testing/test-network.ts'
 import type { Contract } from '../../kernel/protocol/contract.ts';
 import type { StatusReport } from '../../kernel/protocol/contracts/roster.ts';
 import type { Offer } from '../../kernel/protocol/donors/offer.ts';
-import type { Verb } from '../../kernel/protocol/transport/message.ts';
 import { serviceCatalogue } from '../../kernel/service-catalogue.ts';
 import { openPage } from '../testing/test-page.ts';
 import { disclosures } from './privacy-disclosure.tsx';
@@ -124,16 +123,16 @@ test('a donor refuses every request and subscription that is not listed', async 
   const [visitor, donor] = net.tabs as [Tab, Tab];
   const options = { peer: donor.kernel.self.peer };
   const admitted: string[] = [];
-  for (const contract of contracts) {
-    const { name, resources, publishes } = contract;
-    for (const resource of Object.keys({ ...resources, ...publishes })) {
-      const verbs = Object.keys(resources[resource] ?? {}) as Verb[];
+  for (const { name, operations, publishes } of contracts) {
+    const resources = [...operations.map(({ resource }) => resource), ...Object.keys(publishes)];
+    for (const resource of new Set(resources)) {
+      const verbs = operations.filter((each) => each.resource === resource).map(({ verb }) => verb);
       if (resource in publishes) verbs.push('subscribe');
       // Access is checked before the body, so an invalid one probes it without running a handler.
       const replies = await net.clock.finish(
         Promise.all(
           verbs.map((verb) =>
-            visitor.kernel.bus.ask(contract, resource, verb, 0 as never, options),
+            visitor.kernel.bus.ask({ ...operations[0]!, resource, verb }, 0, options),
           ),
         ),
       );

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { TestNetwork, tripleIn } from '../../client/sdk/testing/test-network.ts';
-import { ledgerClient } from '../../kernel/clients/ledger.ts';
+import { ledgerContract } from '../../kernel/protocol/contracts/ledger.ts';
 import { jobId } from '../../kernel/lib/ids.ts';
 import { unwrap } from '../../kernel/lib/outcome.ts';
 import { showsRows } from '../testing/page-content.ts';
@@ -12,11 +12,11 @@ async function manifestOnly() {
   const job = await net.map(60, { name: 'finished' });
   await net.settle(job.done);
   await net.clock.advance(5_000);
-  const fetching = ledgerClient.fetchJob(net.tabs[0]!.kernel.bus, { job: jobId(job.id) });
+  const fetching = net.tabs[0]!.kernel.bus.ask(ledgerContract.fetchJob, { job: jobId(job.id) });
   const signed = unwrap(await net.settle(fetching)).body;
   await net.kill(net.tabs);
   const tab = await net.join('other browser', false, { identityOf: 'tab 0' });
-  unwrap(await net.settle(ledgerClient.storeJob(tab.kernel.bus, signed)));
+  unwrap(await net.settle(tab.kernel.bus.ask(ledgerContract.storeJob, signed)));
   return { net, tab, id: job.id };
 }
 

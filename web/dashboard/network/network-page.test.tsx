@@ -1,8 +1,8 @@
 import { fireEvent } from '@testing-library/dom';
 import { expect, test, vi } from 'vitest';
 import { openCrowdedNetwork } from '../../client/sdk/testing/crowded-network.ts';
-import { namesClient } from '../../kernel/clients/names.ts';
-import { resourcesClient } from '../../kernel/clients/resources.ts';
+import { namesContract } from '../../kernel/protocol/contracts/names.ts';
+import { resourcesContract } from '../../kernel/protocol/contracts/resources.ts';
 import { groupNameOf } from '../../kernel/lib/identity/generated-names.ts';
 import { scriptedSandbox } from '../../kernel/testing/scripted-sandbox.ts';
 import { TestNetwork, tripleIn, type Tab } from '../../client/sdk/testing/test-network.ts';
@@ -54,7 +54,7 @@ async function classOf(...names: string[]) {
   const net = await TestNetwork.open('names', { groups: 1, size: names.length + 1 });
   const donors = net.tabs.slice(1);
   for (const [n, name] of names.entries())
-    await net.settle(namesClient.setOwnName(donors[n]!.kernel.bus, { name, at: 1 }));
+    await net.settle(donors[n]!.kernel.bus.ask(namesContract.setOwnName, { name, at: 1 }));
   const page = openPage(net, net.tabs[0]!, '/network');
   return { net, donors, page, list: page.part('region', 'Peers') };
 }
@@ -294,13 +294,13 @@ test('the census and the peer table count busy cores, and lead to the job that o
 test('the list has every group’s machines, is searched and sorted, and keeps those that left', async () => {
   const net = await TestNetwork.open('class', { groups: 3, size: 2 });
   const [paused, leaving] = net.tabs.slice(-2) as [Tab, Tab];
-  await net.settle(namesClient.setOwnName(paused.kernel.bus, { name: '<i>Amira', at: 1 }));
+  await net.settle(paused.kernel.bus.ask(namesContract.setOwnName, { name: '<i>Amira', at: 1 }));
   const page = openPage(net, net.tabs[0]!, '/network');
   const list = page.part('region', 'Peers');
   const names = () =>
     [...document.querySelectorAll('.machines td:first-child')].map((cell) => cell.textContent);
   await page.part('region', /^Map of/).find('button', /^“<i>Amira” of /);
-  await net.settle(resourcesClient.pause(paused.kernel.bus, { ms: 600_000 }));
+  await net.settle(paused.kernel.bus.ask(resourcesContract.pause, { ms: 600_000 }));
   await net.kill([leaving]);
   const newcomer = await net.join('newcomer', false);
   await list.shows('“<i>Amira”pausedThis donor has been paused by its owner.0 / 0');
@@ -457,7 +457,7 @@ test('a donor that goes dormant is not lost', async () => {
   const net = await TestNetwork.open('dormant', { groups: 1, size: 2, start });
   const donor = net.tabs[1]!;
   const page = openPage(net, net.tabs[0]!, '/network');
-  await net.settle(resourcesClient.pause(donor.kernel.bus, { ms: 3_600_000 }));
+  await net.settle(donor.kernel.bus.ask(resourcesContract.pause, { ms: 3_600_000 }));
   await showsHistory(
     page,
     [`asleep${donor.lull.self.name} disconnected until it is needed.`],

@@ -38,7 +38,7 @@ test('the console’s changes to the deny list, access and code policy reach the
         bytes,
         signature: await testSigner('the operator').sign(kind.statement(bytes)),
       };
-      await tab.kernel.bus.ask(abuseContract, 'lists', 'update', {});
+      await tab.kernel.bus.ask(abuseContract.refreshLists, {});
     },
     apps: async () => tab.lull,
     close: vi.fn<() => void>(),

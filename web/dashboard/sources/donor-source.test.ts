@@ -8,9 +8,7 @@ const sourceOn = (bus: () => Bus) => donorSource(bus, async () => 'none', callCo
 
 test('changing a limit does not change whether the tab donates', async () => {
   const asked: unknown[] = [];
-  const donor = sourceOn(() =>
-    testBus({ 'resources limits update': (change) => asked.push(change) }),
-  );
+  const donor = sourceOn(() => testBus({ 'resources setLimits': (change) => asked.push(change) }));
   // Any other request would be refused.
   await donor.limit({ cores: 2 });
   expect(asked).toEqual([{ cores: 2 }]);

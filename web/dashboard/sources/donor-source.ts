@@ -1,14 +1,15 @@
 // The Donate page's kernel requests beyond the public API: limits, pausing, receipts and reports.
 import type { CallCode, callCodeReader } from '../../client/sdk/inputs/call-code-reader.ts';
 import type { catchUpJob } from '../../client/sdk/jobs/catch-up.ts';
-import { abuseClient } from '../../kernel/clients/abuse.ts';
-import { ledgerClient } from '../../kernel/clients/ledger.ts';
-import { membershipClient } from '../../kernel/clients/membership.ts';
-import { resourcesClient } from '../../kernel/clients/resources.ts';
-import type { JobSelection, JobSummary } from '../../kernel/protocol/contracts/ledger.ts';
-import type { Limits } from '../../kernel/protocol/contracts/resources.ts';
-import { schedulerClient } from '../../kernel/clients/scheduler.ts';
-import type { Receipt } from '../../kernel/protocol/contracts/scheduler.ts';
+import { abuseContract } from '../../kernel/protocol/contracts/abuse.ts';
+import { membershipContract } from '../../kernel/protocol/contracts/membership.ts';
+import {
+  ledgerContract,
+  type JobSelection,
+  type JobSummary,
+} from '../../kernel/protocol/contracts/ledger.ts';
+import { resourcesContract, type Limits } from '../../kernel/protocol/contracts/resources.ts';
+import { schedulerContract, type Receipt } from '../../kernel/protocol/contracts/scheduler.ts';
 import type { JobId } from '../../kernel/lib/ids.ts';
 import { unwrap } from '../../kernel/lib/outcome.ts';
 import type { ReportReason } from '../../kernel/protocol/operator/deny-list.ts';
@@ -80,11 +81,14 @@ export function donorSource(
   fetchEvents: typeof catchUpJob,
   createCodeReader: typeof callCodeReader,
 ): DonorSource {
-  const receipts = async () => unwrap(await schedulerClient.listReceipts(bus())).body.receipts;
+  const receipts = async () =>
+    unwrap(await bus().ask(schedulerContract.listReceipts, {})).body.receipts;
   const jobIds = async (selection: JobSelection) =>
-    unwrap(await ledgerClient.listJobIds(bus(), selection)).body.jobs;
+    unwrap(await bus().ask(ledgerContract.listJobIds, selection)).body.jobs;
   const summaryOf = async (job: JobId) =>
-    unwrap(await ledgerClient.listJobs(bus(), { job })).body.jobs.find(({ id }) => id === job);
+    unwrap(await bus().ask(ledgerContract.listJobs, { job })).body.jobs.find(
+      ({ id }) => id === job,
+    );
   const requireSummary = async (job: JobId) => {
     const summary = await summaryOf(job);
     if (summary === undefined) throw new Error('This job is no longer available in this tab.');
@@ -92,16 +96,16 @@ export function donorSource(
   };
   return {
     async limit(change) {
-      unwrap(await resourcesClient.setLimits(bus(), change));
+      unwrap(await bus().ask(resourcesContract.setLimits, change));
     },
     async pause(ms) {
-      unwrap(await resourcesClient.pause(bus(), { ms }));
+      unwrap(await bus().ask(resourcesContract.pause, { ms }));
     },
     async anyway(job) {
-      unwrap(await resourcesClient.forceJob(bus(), { job }));
+      unwrap(await bus().ask(resourcesContract.forceJob, { job }));
     },
     async handOver() {
-      await schedulerClient.handOverStates(bus());
+      await bus().ask(schedulerContract.handOverStates, {});
     },
     receipts,
     async recentJobs(max) {
@@ -123,8 +127,9 @@ export function donorSource(
     },
     async catchUp({ id: job, partial }) {
       // Another group's job is kept up to date here only once it has been looked up.
-      if (partial) await ledgerClient.findJob(bus(), { job });
-      for (const { peer, status } of unwrap(await membershipClient.getView(bus())).body.members)
+      if (partial) await bus().ask(ledgerContract.findJob, { job });
+      for (const { peer, status } of unwrap(await bus().ask(membershipContract.getView, {})).body
+        .members)
         if (status === 'alive' && peer !== bus().self.peer)
           if ((await fetchEvents(bus(), job, peer)) !== 'no answer') return;
     },
@@ -134,8 +139,8 @@ export function donorSource(
     },
     async report(job, report) {
       const { manifest } = await requireSummary(job);
-      const reply = await abuseClient.reportJob(
-        bus(),
+      const reply = await bus().ask(
+        abuseContract.reportJob,
         { job, manifest, ...report },
         { timeoutMs: reportTimeoutMs },
       );

@@ -2,29 +2,27 @@
 // vector clocks, routes and the roster. They run only while the page is open.
 import { peerId, type GroupId, type JobId, type PeerId } from '../../kernel/lib/ids.ts';
 import { unwrap } from '../../kernel/lib/outcome.ts';
-import type { Roster } from '../../kernel/protocol/contracts/roster.ts';
+import { rosterContract, type Roster } from '../../kernel/protocol/contracts/roster.ts';
 import type { RosterTotals } from '../../kernel/protocol/contracts/roster-listing.ts';
-import { rosterClient } from '../../kernel/clients/roster.ts';
 import { blocksContract } from '../../kernel/protocol/contracts/blocks.ts';
-import { blocksClient } from '../../kernel/clients/blocks.ts';
-import { dormancyClient } from '../../kernel/clients/dormancy.ts';
+import { dormancyContract } from '../../kernel/protocol/contracts/dormancy.ts';
 import { executorContract, type Running } from '../../kernel/protocol/contracts/executor.ts';
-import { ledgerClient } from '../../kernel/clients/ledger.ts';
 import {
   ledgerContract,
   type ClockRelationOfJob,
   type DonorWork,
 } from '../../kernel/protocol/contracts/ledger.ts';
-import { membershipClient } from '../../kernel/clients/membership.ts';
-import { networkClient } from '../../kernel/clients/network.ts';
-import { trackerClient } from '../../kernel/clients/tracker.ts';
-import type { GroupStatus } from '../../kernel/protocol/contracts/tracker.ts';
+import { membershipContract } from '../../kernel/protocol/contracts/membership.ts';
+import { trackerContract, type GroupStatus } from '../../kernel/protocol/contracts/tracker.ts';
 import type { VectorClock } from '../../kernel/protocol/jobs/ledger-event.ts';
 import type { PublicationOf } from '../../kernel/protocol/contract.ts';
-import type { LinkRoute, Obstacle } from '../../kernel/protocol/contracts/network.ts';
+import {
+  networkContract,
+  type LinkRoute,
+  type Obstacle,
+} from '../../kernel/protocol/contracts/network.ts';
 import type { Bus } from '../../kernel/service.ts';
-import { kernelClient } from '../../kernel/clients/kernel.ts';
-import type { ListedService } from '../../kernel/protocol/contracts/kernel.ts';
+import { kernelContract, type ListedService } from '../../kernel/protocol/contracts/kernel.ts';
 
 export interface PeerActivity {
   /** null until the peer has responded. */
@@ -94,7 +92,7 @@ export function networkSource(bus: () => Bus): NetworkSource {
   let lastContact: { readonly group: GroupId; readonly peer: PeerId } | undefined;
   const statusFrom = async (group: GroupId, peers: readonly PeerId[]) => {
     for (const peer of peers) {
-      const reply = await trackerClient.getGroupStatus(bus(), {}, { peer });
+      const reply = await bus().ask(trackerContract.getGroupStatus, {}, { peer });
       if (!reply.ok || reply.value.body.group !== group) continue;
       lastContact = { group, peer };
       return reply.value.body;
@@ -102,12 +100,12 @@ export function networkSource(bus: () => Bus): NetworkSource {
     return undefined;
   };
   return {
-    stayOnline: () => void dormancyClient.renewLease(bus(), { kind: 'attention' }),
-    roster: async (opened) => unwrap(await rosterClient.listMachines(bus(), { opened })).body,
-    totals: async () => unwrap(await rosterClient.getTotals(bus())).body,
+    stayOnline: () => void bus().ask(dormancyContract.renewLease, { kind: 'attention' }),
+    roster: async (opened) => unwrap(await bus().ask(rosterContract.listMachines, { opened })).body,
+    totals: async () => unwrap(await bus().ask(rosterContract.getTotals, {})).body,
     async groupStatus(requested) {
       const { group, contacts, online } = unwrap(
-        await trackerClient.getContacts(bus(), { group: requested }),
+        await bus().ask(trackerContract.getContacts, { group: requested }),
       ).body;
       if (online && contacts.length === 0) throw new Error('All members of this group have left.');
       const status = await statusFrom(
@@ -132,15 +130,15 @@ export function networkSource(bus: () => Bus): NetworkSource {
       };
     },
     servicesOf: async (peer) =>
-      unwrap(await kernelClient.listServices(bus(), {}, { peer: peerId(peer) })).body,
+      unwrap(await bus().ask(kernelContract.listServices, {}, { peer: peerId(peer) })).body,
     watchRelations: (member, listen) =>
       bus().watch(ledgerContract, 'relations', ({ relations }) => listen(relations), {
         peer: peerId(member),
       }),
-    followHoldings: () => void blocksClient.followHoldings(bus()),
-    donorWork: async () => unwrap(await ledgerClient.listDonorWork(bus())).body.work,
+    followHoldings: () => void bus().ask(blocksContract.followHoldings, {}),
+    donorWork: async () => unwrap(await bus().ask(ledgerContract.listDonorWork, {})).body.work,
     async clocksOf(job, members) {
-      const { clock: own } = unwrap(await ledgerClient.getFold(bus(), { job })).body;
+      const { clock: own } = unwrap(await bus().ask(ledgerContract.getFold, { job })).body;
       const query = {
         jobsKnown: noDigest,
         // The empty window keeps other jobs out of the reply.
@@ -150,7 +148,7 @@ export function networkSource(bus: () => Bus): NetworkSource {
       };
       const replies = await Promise.all(
         members.map(async (peer) => {
-          const reply = await ledgerClient.exchangeClocks(bus(), query, {
+          const reply = await bus().ask(ledgerContract.exchangeClocks, query, {
             peer,
             timeoutMs: clockTimeoutMs,
           });
@@ -161,9 +159,9 @@ export function networkSource(bus: () => Bus): NetworkSource {
     },
     async ways() {
       const [links, ways, others] = await Promise.all([
-        networkClient.listLinks(bus()),
-        networkClient.listRoutes(bus()),
-        membershipClient.countUnreached(bus()),
+        bus().ask(networkContract.listLinks, {}),
+        bus().ask(networkContract.listRoutes, {}),
+        bus().ask(membershipContract.countUnreached, {}),
       ]);
       const { routes, obstacle } = unwrap(ways).body;
       const by = new Map(routes.map(({ peer, route }) => [peer, route]));

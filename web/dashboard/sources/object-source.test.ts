@@ -13,7 +13,7 @@ const idOf = (n: number) => n.toString(16).padStart(64, '0');
 /** A fake kernel with `count` objects that returns at most `pageMax` at a time. */
 const kernelWith = (count: number, pageMax: number, asked: Query[] = []) =>
   testBus({
-    'blocks objects query': (query: Query) => {
+    'blocks listObjects': (query: Query) => {
       asked.push(query);
       const first = query.after === undefined ? 0 : Number.parseInt(query.after, 16) + 1;
       const end = Math.min(count, first + Math.min(query.max, pageMax));
@@ -40,14 +40,14 @@ it('uses a neighbouring group’s health for objects that this group cannot read
   const asked: unknown[] = [];
   const here = { k: 1, n: 2, held: 2, online: 2 };
   const bus = testBus({
-    'blocks objects query': () => ({
+    'blocks listObjects': () => ({
       objects: [
         { id: idOf(0), ...here },
         { id: idOf(1), ...here, held: 0, online: 0 },
       ],
       next: null,
     }),
-    'blocks objects lookup': (request: unknown) => {
+    'blocks getHealth': (request: unknown) => {
       asked.push(request);
       return { copies: 0, ...here };
     },
@@ -62,7 +62,7 @@ it('uses a neighbouring group’s health for objects that this group cannot read
 
 it('looks up an object’s manifest and health', async () => {
   const bus = testBus({
-    'blocks objects get': ({ id }: { id: string }) => ({
+    'blocks getManifest': ({ id }: { id: string }) => ({
       manifest: {
         name: `name of ${id.at(-1)}`,
         type: 'text/plain',
@@ -71,7 +71,7 @@ it('looks up an object’s manifest and health', async () => {
         by: testIdentity,
       },
     }),
-    'blocks objects lookup': () => ({
+    'blocks getHealth': () => ({
       copies: 1,
       k: 2,
       n: 6,

@@ -1,14 +1,13 @@
 // Queries the kernel about objects, and returns plain values to the components.
 import { isHex64, objectId, type IdentityId, type ObjectId } from '../../kernel/lib/ids.ts';
-import { blocksClient } from '../../kernel/clients/blocks.ts';
-import { objectsDroppedMax, type blocksContract } from '../../kernel/protocol/contracts/blocks.ts';
+import { blocksContract, objectsDroppedMax } from '../../kernel/protocol/contracts/blocks.ts';
 import type { ReplyOf } from '../../kernel/protocol/contract.ts';
 import type { Bus } from '../../kernel/service.ts';
 import type { ObjectRef } from '../../client/api/types.ts';
 import { findDeleter } from '../../kernel/find-deleter.ts';
 import { unwrap } from '../../kernel/lib/outcome.ts';
 
-type Page = ReplyOf<typeof blocksContract, 'objects', 'query'>;
+type Page = ReplyOf<typeof blocksContract.listObjects>;
 export type ObjectInfo = Page['objects'][number];
 
 /** A result is stored by the donor that computed it, but belongs to its job's submitter. */
@@ -65,7 +64,7 @@ const yieldToPage = () => new Promise<void>((resolve) => setTimeout(resolve));
 /** `bus` is a getter, because the kernel restarts when this tab takes over the profile's store. */
 export function objectSource(bus: () => Bus): ObjectSource {
   const healthOf = (id: ObjectId) =>
-    blocksClient.getHealth(bus(), { id, remote: true }, { timeoutMs: lookupTimeoutMs });
+    bus().ask(blocksContract.getHealth, { id, remote: true }, { timeoutMs: lookupTimeoutMs });
   /** Replaces the health of unreadable objects with what a neighbouring group reports. */
   const withRemoteHealth = async (
     objects: readonly ObjectInfo[],
@@ -84,7 +83,11 @@ export function objectSource(bus: () => Bus): ObjectSource {
   const manifestOf = async (text: string) => {
     if (!isHex64(text)) throw new Error('Invalid object reference: expected 64 hex digits.');
     const id = objectId(text);
-    const found = await blocksClient.getManifest(bus(), { id }, { timeoutMs: lookupTimeoutMs });
+    const found = await bus().ask(
+      blocksContract.getManifest,
+      { id },
+      { timeoutMs: lookupTimeoutMs },
+    );
     return { id, manifest: unwrap(found).body.manifest };
   };
   const describe = async (text: string): Promise<ObjectLookup> => {
@@ -100,7 +103,7 @@ export function objectSource(bus: () => Bus): ObjectSource {
       let next: Page['next'] = null;
       do {
         if (next !== null) await yieldToPage();
-        const reply = await blocksClient.listObjects(bus(), {
+        const reply = await bus().ask(blocksContract.listObjects, {
           of,
           named,
           max: Math.min(pageSize, max - objects.length),
@@ -117,7 +120,9 @@ export function objectSource(bus: () => Bus): ObjectSource {
       const ids = objects.flatMap((object) => (ownerOfObject(object) === owner ? [object.id] : []));
       for (let at = 0; at < ids.length; at += objectsDroppedMax)
         unwrap(
-          await blocksClient.banObjects(bus(), { ids: ids.slice(at, at + objectsDroppedMax) }),
+          await bus().ask(blocksContract.banObjects, {
+            ids: ids.slice(at, at + objectsDroppedMax),
+          }),
         );
     },
     async reference(text) {
@@ -126,8 +131,8 @@ export function objectSource(bus: () => Bus): ObjectSource {
     },
     async head(text) {
       const { id, manifest } = await manifestOf(text);
-      const first = await blocksClient.readSegment(
-        bus(),
+      const first = await bus().ask(
+        blocksContract.readSegment,
         { object: id, segment: 0 },
         { timeoutMs: lookupTimeoutMs },
       );

@@ -33,7 +33,7 @@ const healthy = (online: number, held = online): ObjectHealth => ({
 function kernelWith(objects: number, lookup: (n: number) => ObjectHealth, pageMax = 1_000) {
   const checked: number[] = [];
   const bus = testBus({
-    'ledger decisions query': ({ from, max }: { from: number; max: number }) => ({
+    'ledger listDecided': ({ from, max }: { from: number; max: number }) => ({
       spans: Array.from(
         { length: Math.max(0, Math.min(max, pageMax, objects - from)) },
         (_, i) => ({
@@ -42,7 +42,7 @@ function kernelWith(objects: number, lookup: (n: number) => ObjectHealth, pageMa
         }),
       ),
     }),
-    'blocks objects lookup': ({ id }: { id: string }) => {
+    'blocks getHealth': ({ id }: { id: string }) => {
       const n = Number.parseInt(id, 16);
       checked.push(n);
       return { copies: 1, ...lookup(n) };

@@ -1,8 +1,8 @@
 // Measures how safely a job's results are stored, from the health of the objects that hold them.
 import { evictOldest } from '../../kernel/lib/collections/evict-oldest.ts';
 import { jobId, type ObjectId } from '../../kernel/lib/ids.ts';
-import { blocksClient } from '../../kernel/clients/blocks.ts';
-import { ledgerClient } from '../../kernel/clients/ledger.ts';
+import { blocksContract } from '../../kernel/protocol/contracts/blocks.ts';
+import { ledgerContract } from '../../kernel/protocol/contracts/ledger.ts';
 import type { Bus } from '../../kernel/service.ts';
 import { count, plural } from '../../data/text/format.ts';
 import { unwrap } from '../../kernel/lib/outcome.ts';
@@ -66,7 +66,7 @@ export function resultHealthSource(bus: () => Bus): ResultHealthSource {
     const job = jobId(text);
     const results = new Set<ObjectId>();
     for (let from = 0; ;) {
-      const reply = await ledgerClient.listDecided(bus(), {
+      const reply = await bus().ask(ledgerContract.listDecided, {
         job,
         from,
         max: spansPerRequest,
@@ -85,12 +85,16 @@ export function resultHealthSource(bus: () => Bus): ResultHealthSource {
   const missing = new Set<ObjectId>();
   const lookUp = async (id: ObjectId, retries: ReadonlySet<ObjectId>): Promise<ObjectHealth> => {
     if (missing.has(id) && !retries.has(id)) return gone;
-    const held = await blocksClient.getHealth(bus(), { id, remote: true }, { timeoutMs: 8_000 });
+    const held = await bus().ask(
+      blocksContract.getHealth,
+      { id, remote: true },
+      { timeoutMs: 8_000 },
+    );
     missing.delete(id);
     if (held.ok) {
       const health = held.value.body;
       if (health.online >= health.k) return health;
-      const here = await blocksClient.countMissingBytes(bus(), { object: id });
+      const here = await bus().ask(blocksContract.countMissingBytes, { object: id });
       return { ...health, isCompleteHere: here.ok && here.value.body.missingBytes === 0 };
     }
     missing.add(id);

@@ -3,6 +3,7 @@ import { jobId } from '../../kernel/lib/ids.ts';
 import { success } from '../../kernel/lib/outcome.ts';
 import type { JobSummary } from '../../kernel/protocol/contracts/ledger.ts';
 import type { Bus } from '../../kernel/service.ts';
+import type { Operation } from '../../kernel/protocol/contract.ts';
 import { TimelineReader } from './timeline-reader.ts';
 
 const shardMs = 30_000;
@@ -28,12 +29,7 @@ function finishedJob(groups: number, rounds: number) {
     ];
   }).flat();
   const fetched: string[] = [];
-  const ask = async (
-    _contract: unknown,
-    resource: string,
-    _verb: string,
-    { from = 0, event = '' },
-  ) => {
+  const ask = async ({ resource }: Operation, { from = 0, event = '' }) => {
     if (resource === 'deliveries') fetched.push(event);
     const page = resource === 'history' ? changes.slice(from, from + 1_000) : [];
     return success({
@@ -60,7 +56,7 @@ function finishedJob(groups: number, rounds: number) {
 }
 
 function readerOf(parts: readonly object[]): TimelineReader {
-  const ask = async (_contract: unknown, _resource: string, _verb: string, { from = 0 }) =>
+  const ask = async (_: Operation, { from = 0 }) =>
     success({
       body: { parts: parts.slice(from), changes: [], milestones: [], next: parts.length, now: 1e9 },
     });

@@ -11,10 +11,9 @@ import { encodeListing } from '../../data/values/pack-listing.ts';
 import { buffersPerMessageMax, manifestVersion, runTimeoutMs } from '../../kernel/limits.ts';
 import { objectId } from '../../kernel/lib/ids.ts';
 import type { Runtime } from '../../kernel/lib/jobs/runtimes.ts';
-import { executorClient } from '../../kernel/clients/executor.ts';
 import { stoppable } from '../../kernel/clients/stoppable-run.ts';
-import type { OwnProgram } from '../../kernel/protocol/contracts/executor.ts';
-import { ledgerClient } from '../../kernel/clients/ledger.ts';
+import { executorContract, type OwnProgram } from '../../kernel/protocol/contracts/executor.ts';
+import { ledgerContract } from '../../kernel/protocol/contracts/ledger.ts';
 import { localSettings } from '../../data/values/local-settings.ts';
 import {
   reduceSemanticsOf,
@@ -202,7 +201,7 @@ async function ownProgramOf(
 function watchProgress(bus: Bus, id: string, onProgress: OnProgress): () => void {
   let isWatching = true;
   const poll = async () => {
-    const reply = await executorClient.getTrialProgress(bus, { id });
+    const reply = await bus.ask(executorContract.getTrialProgress, { id });
     if (isWatching && reply.ok) onProgress(reply.value.body.loading ?? undefined);
   };
   const timer = setInterval(() => void poll(), progressEveryMs);
@@ -227,7 +226,7 @@ async function evaluate(
   const request = { ...program, args: encodeValue(args), values, itemMs: evaluationMsMax };
   const reply = unwrap(
     await stoppable(bus, signal, (id) =>
-      executorClient.evaluate(bus, { ...request, id }, { buffers, timeoutMs: runTimeoutMs }),
+      bus.ask(executorContract.evaluate, { ...request, id }, { buffers, timeoutMs: runTimeoutMs }),
     ),
   );
   const { ok, message, data } = reply.body;
@@ -247,8 +246,8 @@ export const trialSource = (bus: () => Bus): TrialSource => ({
       itemMs: trialItemMsMax,
     };
     const reply = await stoppable(bus(), signal, (id) =>
-      executorClient
-        .runTrial(bus(), { ...request, id }, { buffers, timeoutMs: runTimeoutMs })
+      bus()
+        .ask(executorContract.runTrial, { ...request, id }, { buffers, timeoutMs: runTimeoutMs })
         .finally(onProgress && watchProgress(bus(), id, onProgress)),
     );
     const { body, buffers: results } = unwrap(reply);
@@ -273,8 +272,8 @@ export const trialSource = (bus: () => Bus): TrialSource => ({
       itemMs: evaluationMsMax,
     };
     const reply = await stoppable(bus(), signal, (id) =>
-      executorClient
-        .evaluate(bus(), { ...request, id }, { buffers, timeoutMs: runTimeoutMs })
+      bus()
+        .ask(executorContract.evaluate, { ...request, id }, { buffers, timeoutMs: runTimeoutMs })
         .finally(onProgress && watchProgress(bus(), id, onProgress)),
     );
     const { loadError, loadStack: stack = '' } = reply.ok ? reply.value.body : {};
@@ -292,7 +291,7 @@ export const trialSource = (bus: () => Bus): TrialSource => ({
     return evaluate(bus(), 'The reduce step', own, { args, buffers, signal });
   },
   async trusted() {
-    const reply = await ledgerClient.listReliableDonors(bus());
+    const reply = await bus().ask(ledgerContract.listReliableDonors, {});
     return [bus().self.identity, ...(reply.ok ? reply.value.body.known : [])];
   },
   async generate(body, args, signal) {

@@ -1,14 +1,14 @@
 // Reads what a job's ledger says about time, incrementally. Cursors into the ledger do not survive a
 // restart of the kernel.
-import { ledgerClient } from '../../kernel/clients/ledger.ts';
 import type { EventId, JobId } from '../../kernel/lib/ids.ts';
 import { hasEnded } from '../../kernel/lib/jobs/terminal-states.ts';
 import { unwrap } from '../../kernel/lib/outcome.ts';
 import type { LeaseChange } from '../../kernel/protocol/contracts/ledger-shards.ts';
-import type {
-  ComputedPart,
-  JobSummary,
-  Milestone,
+import {
+  ledgerContract,
+  type ComputedPart,
+  type JobSummary,
+  type Milestone,
 } from '../../kernel/protocol/contracts/ledger.ts';
 import { isVoted } from '../../kernel/protocol/jobs/job-manifest.ts';
 import type { Bus } from '../../kernel/service.ts';
@@ -77,18 +77,20 @@ export class JobRecords {
   async catchUp(): Promise<void> {
     const { bus, job } = this;
     await readPages(this.#parts, async (from) => {
-      const { parts, next } = unwrap(await ledgerClient.listComputedParts(bus, { job, from })).body;
+      const { parts, next } = unwrap(
+        await bus.ask(ledgerContract.listComputedParts, { job, from }),
+      ).body;
       return { values: parts, next };
     });
     await readPages(this.#milestones, async (from) => {
       const { milestones, next } = unwrap(
-        await ledgerClient.listMilestones(bus, { job, from }),
+        await bus.ask(ledgerContract.listMilestones, { job, from }),
       ).body;
       return { values: milestones, next };
     });
     await readPages(this.#changes, async (from) => {
       const { changes, next, now } = unwrap(
-        await ledgerClient.listLeaseChanges(bus, { job, from }),
+        await bus.ask(ledgerContract.listLeaseChanges, { job, from }),
       ).body;
       this.#now = now;
       return { values: changes, next };
@@ -116,8 +118,8 @@ export class JobRecords {
     const work = async () => {
       for (const { delivery, entry } of queue) {
         entry.attempts++;
-        const reply = await ledgerClient.readDelivery(
-          this.bus,
+        const reply = await this.bus.ask(
+          ledgerContract.readDelivery,
           { job: this.job, event: delivery.event },
           { timeoutMs: fetchTimeoutMs },
         );

@@ -1,5 +1,5 @@
 import type { Bus } from '../service.ts';
-import { executorClient } from './executor.ts';
+import { executorContract } from '../protocol/contracts/executor.ts';
 
 /** This is the part of an AbortSignal that is used. */
 interface StopSignal {
@@ -18,7 +18,7 @@ export async function stoppable<T>(
 ): Promise<T> {
   signal?.throwIfAborted();
   const id = String(++runsStarted);
-  const stop = () => void executorClient.stopLocalRun(bus, { id });
+  const stop = () => void bus.ask(executorContract.stopLocalRun, { id });
   signal?.addEventListener('abort', stop);
   try {
     return await ask(id);

@@ -2,6 +2,7 @@
 import * as v from 'valibot';
 import { expect, test } from 'vitest';
 import { FaultError } from '../lib/outcome.ts';
+import { contract } from '../protocol/contract.ts';
 import {
   gossipOperations,
   inlinePayloadBytesMax,
@@ -15,7 +16,7 @@ import { Gossip, isNewer } from './gossip.ts';
 const noteSchema = v.strictObject({ key: v.string(), at: v.number(), text: v.string() });
 type Note = v.InferOutput<typeof noteSchema>;
 const topic = { service: 'notes', record: noteSchema, payloadBytesMax: 4 * inlinePayloadBytesMax };
-const contract = { name: 'notes', resources: { gossip: gossipOperations }, publishes: {} };
+const notesContract = contract({ name: 'notes', operations: gossipOperations, publishes: {} });
 const minute = 60_000;
 const modes = ['push', 'announce'] as const;
 
@@ -25,7 +26,7 @@ function openNetwork(mode: (typeof modes)[number], reach: Audience[] = ['members
 
   function add(name: string) {
     const tab = network.add(name);
-    const context = tab.dispatcher.context(contract);
+    const context = tab.dispatcher.context(notesContract);
     const notes = new Map<string, { key: string; version: number[]; record: Note }>();
     const write = (key: string, at: number, text: string, claimedAt = at) => {
       notes.set(key, { key, version: [claimedAt], record: { key, at, text } });
@@ -44,9 +45,9 @@ function openNetwork(mode: (typeof modes)[number], reach: Audience[] = ['members
       (audience) => (reach.includes(audience) ? [...notes.values()] : []),
       (peer, missing) => gossip[mode](peer, missing),
     );
-    tab.serve<typeof contract>(() => ({
-      contract,
-      handlers: { gossip: gossip.handlers },
+    tab.serve<typeof notesContract>(() => ({
+      contract: notesContract,
+      handlers: gossip.handlers,
       start() {},
     }));
     disseminator.start();

@@ -4,6 +4,7 @@ import { parse } from '../lib/encoding/fast-validate.ts';
 import { decodeWire, encodeWire } from '../lib/encoding/wire-codec.ts';
 import type { PeerId } from '../lib/ids.ts';
 import { failure, ignoreFault, success, unwrap, type Outcome } from '../lib/outcome.ts';
+import { contract } from '../protocol/contract.ts';
 import {
   gossipOperations,
   inlinePayloadBytesMax,
@@ -53,24 +54,23 @@ export class Gossip<R> {
     private readonly topic: Topic<R>,
     private readonly store: RecordStore<R>,
   ) {
-    const resources = { gossip: gossipOperations };
-    this.#contract = { name: topic.service, resources, publishes: {} };
+    this.#contract = contract({ name: topic.service, operations: gossipOperations, publishes: {} });
     this.#recordsSchema = listOf(topic.record, recordsPerMessageMax);
     this.#pulls = new Reconciler(bus.scope, pullPolicy);
   }
 
   /** Peers can reach only those that the service's contract offers. */
   readonly handlers = {
-    insert: async (payload: Payload, { buffers, from }: Call) => {
+    pushGossip: async (payload: Payload, { buffers, from }: Call) => {
       for (const record of unwrap(this.#decode(payload, buffers)))
         await this.store.accept(record, from);
       return {};
     },
-    get: async ({ key, version }: KeyVersion) => {
+    pullGossip: async ({ key, version }: KeyVersion) => {
       const stored = await this.store.get?.(key);
       return toPayload(stored && isNewer(stored.version, version) ? [stored.record] : []);
     },
-    update: async ({ versions }: { versions: KeyVersion[] }, { from }: Call) => {
+    announceGossip: async ({ versions }: { versions: KeyVersion[] }, { from }: Call) => {
       for (const { key, version } of versions)
         if (this.store.follows?.(key) && isNewer(version, await this.#versionOf(key)))
           unwrap(await this.#announcedPulls.run(() => this.pull(from, key)));
@@ -80,13 +80,13 @@ export class Gossip<R> {
 
   push(peer: PeerId, entries: readonly { record: R }[]): Promise<Outcome<unknown>> {
     const { body, buffers } = toPayload(entries.map(({ record }) => record));
-    return this.bus.ask(this.#contract, 'gossip', 'insert', body, { peer, buffers });
+    return this.bus.ask(this.#contract.pushGossip, body, { peer, buffers });
   }
 
   /** Like `push`, for large records that the peer may already have. */
   announce(peer: PeerId, entries: readonly KeyVersion[]): Promise<Outcome<unknown>> {
     const versions = entries.map(({ key, version }) => ({ key, version }));
-    return this.bus.ask(this.#contract, 'gossip', 'update', { versions }, { peer });
+    return this.bus.ask(this.#contract.announceGossip, { versions }, { peer });
   }
 
   /** Succeeds if the peer has nothing newer, or if its record was adopted. */
@@ -94,7 +94,7 @@ export class Gossip<R> {
     let outcome: Outcome<unknown> = failure('refused', 'The record was not accepted.');
     await this.#pulls.attempt(`${peer} ${key}`, async () => {
       const version = await this.#versionOf(key);
-      const reply = await this.bus.ask(this.#contract, 'gossip', 'get', { key, version }, { peer });
+      const reply = await this.bus.ask(this.#contract.pullGossip, { key, version }, { peer });
       const records = reply.ok ? this.#decode(reply.value.body, reply.value.buffers) : success([]);
       if (!records.ok) return false;
       const [record] = records.value;

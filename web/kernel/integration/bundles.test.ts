@@ -22,7 +22,7 @@ async function setUp(sizes: readonly number[], groupSize = 3) {
   const insert = async (bytes: Uint8Array, type = resultType) => {
     const request = { name: '', type, expires, segments: [0] };
     return unwrap(
-      await author.kernel.bus.ask(blocksContract, 'objects', 'insert', request, {
+      await author.kernel.bus.ask(blocksContract.putObject, request, {
         buffers: [bytes],
         timeoutMs: 60_000,
       }),
@@ -36,19 +36,19 @@ async function setUp(sizes: readonly number[], groupSize = 3) {
     (
       await net.call(
         packer,
-        'bundles',
-        'create',
+        blocksContract.createBundle,
         { objects, header: 0, expires },
         { buffers: [header] },
       )
     ).body;
-  const open = (tab: UplinkedPeer, id: ObjectId) => net.call(tab, 'bundles', 'get', { id, groups });
+  const open = (tab: UplinkedPeer, id: ObjectId) =>
+    net.call(tab, blocksContract.openBundle, { id, groups });
   const dropLoose = async (tabs = home, which = ids, by = author.kernel.self.identity) => {
     for (const tab of tabs)
-      await net.call(tab, 'bundles', 'delete', { results: which.map((id) => ({ id, by })) });
+      await net.call(tab, blocksContract.dropBundled, { results: which.map((id) => ({ id, by })) });
   };
   const stored = async (tab: UplinkedPeer) =>
-    (await net.call(tab, 'objects', 'query', { of: 'all', max: 1_000 })).body.objects.map(
+    (await net.call(tab, blocksContract.listObjects, { of: 'all', max: 1_000 })).body.objects.map(
       ({ id }) => id,
     );
   return {
@@ -84,7 +84,7 @@ test('300 results are bundled in about a second, replace their loose copies, and
   expect(await open(reader, id)).toMatchObject({ body: { objects: ids }, buffers: [header] });
   for (const [i, member] of ids.entries()) expect(await net.read(reader, member)).toEqual(data[i]);
   expect(
-    (await net.call(reader, 'objects', 'lookup', { id: ids[0]!, remote: true })).body.online,
+    (await net.call(reader, blocksContract.getHealth, { id: ids[0]!, remote: true })).body.online,
   ).toBe(6);
   for (const tab of net.tabs) expect(await stored(tab)).toEqual([id]);
 });
@@ -127,14 +127,17 @@ test('a backup needs a consenting member with room, includes referenced objects,
   const { net, home, author, reader, data, ids, groups, pack, open } = await setUp([10, 100_000]);
   const { id } = await pack();
   const backUp = (to: UplinkedPeer) =>
-    net.call(author, 'backups', 'create', { ids: [id], groups }, { peer: to.kernel.self.peer });
+    net.call(
+      author,
+      blocksContract.backUpObjects,
+      { ids: [id], groups },
+      { peer: to.kernel.self.peer },
+    );
   await expect(backUp(reader)).rejects.toMatchObject({ code: 'refused' });
   const keeper = (await net.open(1))[0]!;
   const limit = async (storageMiB: number) => {
     unwrap(
-      await net.clock.finish(
-        keeper.kernel.bus.ask(resourcesContract, 'limits', 'update', { storageMiB }),
-      ),
+      await net.clock.finish(keeper.kernel.bus.ask(resourcesContract.setLimits, { storageMiB })),
     );
     await net.clock.advance(3_000);
   };
@@ -167,7 +170,7 @@ test('an invalid bundle is malformed, and cannot hide a valid one', async () => 
     for (const tab of [reader, packer]) await open(tab, forged);
     await expect(net.read(reader, ids[0]!)).rejects.toMatchObject(malformed);
     await expect(
-      net.call(packer, 'backups', 'create', { ids: [forged], groups: [] }),
+      net.call(packer, blocksContract.backUpObjects, { ids: [forged], groups: [] }),
     ).rejects.toMatchObject(malformed);
     expect(await net.read(packer, ids[0]!)).toEqual(data[0]);
   }

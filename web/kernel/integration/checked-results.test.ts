@@ -29,9 +29,8 @@ async function groupOf(
 }
 
 const donorRecordsOf = async (group: TestGroup, peer: TestPeer, job: JobId) =>
-  unwrap(
-    await group.clock.finish(peer.kernel.bus.ask(ledgerContract, 'reputations', 'query', { job })),
-  ).body.donors;
+  unwrap(await group.clock.finish(peer.kernel.bus.ask(ledgerContract.listReputations, { job })))
+    .body.donors;
 
 async function values(group: TestGroup, peer: TestPeer, job: JobId) {
   return (await group.results(peer, job)).map((result) =>
@@ -56,7 +55,7 @@ describe('a job with redundancy', () => {
       Array.from({ length: 60 }, (_, i) => i * i),
     );
     const { spans } = unwrap(
-      await submitter.kernel.bus.ask(ledgerContract, 'decisions', 'query', {
+      await submitter.kernel.bus.ask(ledgerContract.listDecided, {
         job,
         from: 0,
         max: 100,
@@ -154,7 +153,7 @@ describe('a long item of a stoppable program', () => {
       await group.ended(submitter, job, 300_000);
       expect(await values(group, submitter, job)).toEqual([chainResultOf(work)]);
       const { donors: records, findings } = unwrap(
-        await submitter.kernel.bus.ask(ledgerContract, 'reputations', 'query', { job }),
+        await submitter.kernel.bus.ask(ledgerContract.listReputations, { job }),
       ).body;
       return {
         ...findings!,
@@ -163,8 +162,7 @@ describe('a long item of a stoppable program', () => {
       };
     };
     const state = async () =>
-      unwrap(await submitter.kernel.bus.ask(ledgerContract, 'jobs', 'query', {})).body.jobs[0]!
-        .state;
+      unwrap(await submitter.kernel.bus.ask(ledgerContract.listJobs, {})).body.jobs[0]!.state;
     return {
       group,
       others,
@@ -194,9 +192,7 @@ describe('a long item of a stoppable program', () => {
     await group.clock.until(() => steps() > work.steps, 90_000, 'the check');
     const before = steps();
     for (const { kernel } of others)
-      await group.clock.finish(
-        kernel.bus.ask(resourcesContract, 'consent', 'replace', { donating: false }),
-      );
+      await group.clock.finish(kernel.bus.ask(resourcesContract.setConsent, { donating: false }));
     await group.clock.advance(5_000);
     expect(steps()).toBe(before);
     await group.donate(others[0]!);
@@ -234,7 +230,7 @@ describe('a long item of a stoppable program', () => {
       await group.donate(visitor);
       await group.clock.advance(30_000);
       await group.clock.finish(
-        visitor.kernel.bus.ask(resourcesContract, 'consent', 'replace', { donating: false }),
+        visitor.kernel.bus.ask(resourcesContract.setConsent, { donating: false }),
       );
       await group.clock.advance(2_000);
     }

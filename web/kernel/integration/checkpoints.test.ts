@@ -1,9 +1,7 @@
 // An item with checkpoints resumes on another donor, whatever happens to the first. Uses full
 // kernels.
-import { describe, expect, it, onTestFinished, vi } from 'vitest';
+import { describe, expect, it, vi } from 'vitest';
 import { objectId, type JobId } from '../lib/ids.ts';
-import { blocksClient } from '../clients/blocks.ts';
-import { queueClient } from '../clients/queue.ts';
 import { failure, unwrap } from '../lib/outcome.ts';
 import { decodeValue } from '../../data/values/decode-value.ts';
 import { blocksContract } from '../protocol/contracts/blocks.ts';
@@ -12,6 +10,8 @@ import { queueContract } from '../protocol/contracts/queue.ts';
 import { resourcesContract } from '../protocol/contracts/resources.ts';
 import { schedulerContract, type HandoverProgress } from '../protocol/contracts/scheduler.ts';
 import { chainResultOf, scriptedSandbox } from '../testing/scripted-sandbox.ts';
+import { serviceCatalogue } from '../service-catalogue.ts';
+import { queueService } from '../services/queue/service.ts';
 import { TestGroup, type TestPeer } from '../testing/test-group.ts';
 
 const steps = 60;
@@ -47,8 +47,8 @@ async function value(group: TestGroup, peer: TestPeer, job: JobId) {
 }
 
 const itemsAt = async (group: TestGroup, { kernel }: TestPeer, job: JobId) =>
-  unwrap(await group.clock.finish(kernel.bus.ask(schedulerContract, 'items', 'query', { job })))
-    .body.items;
+  unwrap(await group.clock.finish(kernel.bus.ask(schedulerContract.listRunningItems, { job }))).body
+    .items;
 
 /** The remaining checkpoints: in the queue's index, and as objects. */
 async function leftOf(group: TestGroup, peers: readonly TestPeer[]) {
@@ -58,7 +58,7 @@ async function leftOf(group: TestGroup, peers: readonly TestPeer[]) {
       left.push(`${name}: ${key}`);
     const { objects } = unwrap(
       await group.clock.finish(
-        kernel.bus.ask(blocksContract, 'objects', 'query', { of: 'all', max: 1_000 }),
+        kernel.bus.ask(blocksContract.listObjects, { of: 'all', max: 1_000 }),
       ),
     ).body;
     for (const { type } of objects) if (type.includes('checkpoint')) left.push(`${name}: ${type}`);
@@ -103,7 +103,7 @@ describe.each([
     await group.clock.advance(25_400);
     unwrap(
       await group.clock.finish(
-        donor.kernel.bus.ask(resourcesContract, 'consent', 'replace', { donating: false }),
+        donor.kernel.bus.ask(resourcesContract.setConsent, { donating: false }),
       ),
     );
     await group.donate(second);
@@ -121,9 +121,7 @@ describe.each([
     const move = (by: TestPeer) =>
       group.clock.finish(
         by.kernel.bus.ask(
-          schedulerContract,
-          'items',
-          'delete',
+          schedulerContract.moveItem,
           { job, item: 0 },
           { peer: donor.kernel.bus.self.peer },
         ),
@@ -144,7 +142,7 @@ describe.each([
     await group.clock.advance(5_500);
     unwrap(
       await group.clock.finish(
-        donor.kernel.bus.ask(resourcesContract, 'consent', 'replace', {
+        donor.kernel.bus.ask(resourcesContract.setConsent, {
           donating: false,
           finish: true,
         }),
@@ -165,7 +163,9 @@ it('the next donor loads a paused program while its first state is uploaded', as
   await group.donate(donor);
   await group.joined([submitter, donor], 1);
   const file = { name: '', type: '', expires: group.clock.wall() + itemMs, segments: [0] };
-  const put = blocksClient.putObject(submitter.kernel.bus, file, { buffers: [Uint8Array.of(0)] });
+  const put = submitter.kernel.bus.ask(blocksContract.putObject, file, {
+    buffers: [Uint8Array.of(0)],
+  });
   const shared = [{ ...program, object: unwrap(await group.clock.finish(put)).body.id }];
   const manifest = { ...stoppable, runtime: 'wasi' as const, shared };
   const job = await group.submit(submitter, 1, [[0, 1]], true, manifest);
@@ -175,7 +175,7 @@ it('the next donor loads a paused program while its first state is uploaded', as
   await group.donate(second);
   await group.clock.advance(3_000);
   const limits = { idleAfterSeconds: 600, whenBusy: 'yield' } as const;
-  await group.clock.finish(donor.kernel.bus.ask(resourcesContract, 'limits', 'update', limits));
+  await group.clock.finish(donor.kernel.bus.ask(resourcesContract.setLimits, limits));
   // The submitter holds a copy, so the upload lasts until its disk responds.
   const [stall, write] = [
     group.clock.sleep(1_000),
@@ -198,13 +198,13 @@ it('the next donor builds on the restored state, and does not store it again', a
   await group.clock.advance(5_000);
   unwrap(
     await group.clock.finish(
-      donor.kernel.bus.ask(resourcesContract, 'consent', 'replace', { donating: false }),
+      donor.kernel.bus.ask(resourcesContract.setConsent, { donating: false }),
     ),
   );
   await group.donate(second);
   await group.clock.advance(15_000);
   const found = await group.clock.finish(
-    submitter.kernel.bus.ask(queueContract, 'checkpoints', 'lookup', { job, range: [0, 1] }),
+    submitter.kernel.bus.ask(queueContract.findCheckpoints, { job, range: [0, 1] }),
   );
   const [latest, first] = unwrap(found).body.checkpoints;
   expect(latest!.before).toEqual([first!.object]);
@@ -222,11 +222,7 @@ describe('when the only other store stalls', () => {
     const { bus } = donor.kernel;
     let outcome: HandoverProgress['state'] = 'sending';
     bus.watch(schedulerContract, 'handOver', ({ state }) => void (outcome = state));
-    unwrap(
-      await group.clock.finish(
-        bus.ask(resourcesContract, 'consent', 'replace', { donating: false }),
-      ),
-    );
+    unwrap(await group.clock.finish(bus.ask(resourcesContract.setConsent, { donating: false })));
     await group.clock.until(async () => outcome !== 'sending', 60_000, 'the end of the handover');
     await group.crash(donor);
     return outcome;
@@ -255,17 +251,21 @@ describe('when the only other store stalls', () => {
     await group.clock.advance(4_400);
     await leave(group, donor);
     // The new donor's own catching up has to fail too.
-    const { findCheckpoints, listCheckpoints } = queueClient;
-    const listing = vi
-      .spyOn(queueClient, 'listCheckpoints')
-      .mockResolvedValue(failure('too-late', 'No response.'));
-    vi.spyOn(queueClient, 'findCheckpoints').mockImplementationOnce((...args) => {
-      listing.mockImplementation(listCheckpoints);
-      stall(group, submitter, 3_000);
-      return findCheckpoints(...args);
+    let isLookingUp = false;
+    const services = new Map(serviceCatalogue).set('queue', (context) => {
+      const ask: typeof context.ask = async (operation, ...rest) =>
+        !isLookingUp && operation === queueContract.listCheckpoints
+          ? failure('too-late', 'No response.')
+          : context.ask(operation, ...rest);
+      const queue = queueService({ ...context, ask } as never);
+      const findCheckpoints: typeof queue.handlers.findCheckpoints = (request, call) => {
+        if (!isLookingUp) stall(group, submitter, 3_000);
+        isLookingUp = true;
+        return queue.handlers.findCheckpoints(request, call);
+      };
+      return { ...queue, handlers: { ...queue.handlers, findCheckpoints } } as never;
     });
-    onTestFinished(() => void vi.restoreAllMocks());
-    await group.donate(await group.start('second'));
+    await group.donate(await group.start('second', { services }));
     expect(await value(group, submitter, job)).toBe(chainResultOf({ steps, seed: 7 }));
     expect(computed()).toBe(steps);
   });
@@ -296,7 +296,7 @@ describe('merging increments', () => {
       isMerged = (await itemsAt(group, donor, job))[0]!.merges > 0;
       expect(isMerged && delayMs === 0).toBe(false);
       if (fate === 'is killed') await group.crash(donor);
-      else void donor.kernel.bus.ask(resourcesContract, 'consent', 'replace', { donating: false });
+      else void donor.kernel.bus.ask(resourcesContract.setConsent, { donating: false });
       await group.donate(submitter);
       expect(await value(group, submitter, job)).toBe(chainResultOf({ steps, seed: 7 }));
       // The step that was in progress at the checkpoint may have ended since.
@@ -311,7 +311,7 @@ it('a paused program continues on a free donor at once, and leaves its first don
   await group.donate(submitter);
   await group.clock.advance(20_000);
   await group.clock.finish(
-    donor.kernel.bus.ask(resourcesContract, 'limits', 'update', {
+    donor.kernel.bus.ask(resourcesContract.setLimits, {
       idleAfterSeconds: 15,
       whenBusy: 'yield',
     }),

@@ -10,9 +10,9 @@ test('"compute anyway" lasts until the job ends', async () => {
   const { bus } = peer.kernel;
   const job = await group.submit(peer, 50, undefined, false);
   await group.clock.advance(500);
-  await group.clock.finish(bus.ask(resourcesContract, 'anyway', 'replace', { job }));
+  await group.clock.finish(bus.ask(resourcesContract.forceJob, { job }));
   const forcedJob = async () =>
-    unwrap(await bus.ask(resourcesContract, 'state', 'get', {})).body.anyway?.job;
+    unwrap(await bus.ask(resourcesContract.getState, {})).body.anyway?.job;
   await group.clock.advance(2_000);
   expect(await forcedJob()).toBe(job);
   await group.clock.advance(60_000);

@@ -3,7 +3,7 @@ import { describe, expect, test } from 'vitest';
 import type { GroupId } from '../lib/ids.ts';
 import { FaultError, unwrap } from '../lib/outcome.ts';
 import { resultType } from '../formats/result-metadata.ts';
-import type { blocksContract } from '../protocol/contracts/blocks.ts';
+import { blocksContract } from '../protocol/contracts/blocks.ts';
 import { groupsContract } from '../protocol/contracts/groups.ts';
 import { durabilityContract } from '../protocol/contracts/durability.ts';
 import { resourcesContract } from '../protocol/contracts/resources.ts';
@@ -37,16 +37,14 @@ describe('locating an object', () => {
   test('beyond the neighbours, a file is found by the tracker and a result by a hint', async () => {
     const net = new MultiGroupNetwork(1);
     const [reader, ...others] = (await net.open(10)) as [UplinkedPeer, ...UplinkedPeer[]];
-    const { neighbours } = unwrap(
-      await reader.kernel.bus.ask(groupsContract, 'neighbours', 'query', {}),
-    ).body;
+    const { neighbours } = unwrap(await reader.kernel.bus.ask(groupsContract.getView, {})).body;
     const far = others.find((tab) => neighbours.every(({ group }) => group !== groupOf(tab)))!;
     const file = await net.upload(far, [small]);
     const result = await net.upload(far, [bytesOf(10)], resultType);
     await net.clock.advance(1_000);
     expect(await net.read(reader, file)).toEqual(small);
     await expect(net.read(reader, result)).rejects.toMatchObject({ code: 'not-found' });
-    await net.call(reader, 'locations', 'update', { ids: [result], groups: [groupOf(far)] });
+    await net.call(reader, blocksContract.hintLocations, { ids: [result], groups: [groupOf(far)] });
     expect(await net.read(reader, result)).toEqual(bytesOf(10));
   });
 
@@ -55,13 +53,10 @@ describe('locating an object', () => {
     const [author, , reader] = (await net.open(3)) as [UplinkedPeer, UplinkedPeer, UplinkedPeer];
     await net.open(
       1,
-      overriding(({ manifests, slices }) => ({
-        manifests: { ...manifests, get: never },
-        slices: { ...slices, query: never },
-      })),
+      overriding(() => ({ fetchManifest: never, listHeldSlices: never })),
     );
     const id = await net.upload(author, [small], resultType);
-    await net.call(reader, 'locations', 'update', { ids: [id], groups: [groupOf(author)] });
+    await net.call(reader, blocksContract.hintLocations, { ids: [id], groups: [groupOf(author)] });
     const startedAt = net.clock.now();
     expect(await net.read(reader, id)).toEqual(small);
     expect(net.clock.now() - startedAt).toBeLessThan(1_000);
@@ -79,7 +74,7 @@ describe('locating an object', () => {
     await net.crash(author);
     await net.clock.advance(15_000);
     for (const tab of holders)
-      expect((await net.call(tab, 'objects', 'lookup', { id })).body).toMatchObject({
+      expect((await net.call(tab, blocksContract.getHealth, { id })).body).toMatchObject({
         k: 2,
         online: 1,
       });
@@ -125,7 +120,7 @@ describe('a shared file', () => {
     const id = await net.upload((await net.open(2))[0]!, segments);
     await net.open(
       1,
-      overriding(({ swarm }) => ({ swarm: { ...swarm, get } })),
+      overriding(() => ({ fetchSwarmSegment: get })),
     );
     const reader = (await net.open(1))[0]!;
     for (const [segment, bytes] of segments.entries())
@@ -171,9 +166,7 @@ describe('handover', () => {
     const [successor, , lone] = (await net.open(3)) as [UplinkedPeer, UplinkedPeer, UplinkedPeer];
     const successors = successorsOf(lone);
     await net.upload(lone, [small]);
-    unwrap(
-      await lone.kernel.bus.ask(resourcesContract, 'limits', 'update', { uploadMiBPerDay: 0 }),
-    );
+    unwrap(await lone.kernel.bus.ask(resourcesContract.setLimits, { uploadMiBPerDay: 0 }));
     await net.clock.advance(30_000);
     expect(successors).toEqual([null, groupOf(successor)]);
     expect(lone.uplink.sentBytes).toBe(0);

@@ -1,8 +1,8 @@
 // A donor with default settings, beside its own compiler threads and other programs.
 import { expect, test } from 'vitest';
 import { unwrap } from '../lib/outcome.ts';
-import { membershipClient } from '../clients/membership.ts';
-import { schedulerClient } from '../clients/scheduler.ts';
+import { membershipContract } from '../protocol/contracts/membership.ts';
+import { schedulerContract } from '../protocol/contracts/scheduler.ts';
 import { executorContract } from '../protocol/contracts/executor.ts';
 import { resourcesContract, type ResourceState } from '../protocol/contracts/resources.ts';
 import { serviceCatalogue, type ServiceCatalogue } from '../service-catalogue.ts';
@@ -54,7 +54,7 @@ async function start({ cores = 2, items, itemMs, loadMs = 20, isPausable, servic
   };
   const committed = async () => (await group.summary(donor, job))!.committed;
   const runs = async () =>
-    unwrap(await donor.kernel.bus.ask(executorContract, 'runs', 'query', {})).body.running;
+    unwrap(await donor.kernel.bus.ask(executorContract.listRuns, {})).body.running;
   return { donor, job, sandbox, started, reasons, beside, withBursts, committed, runs };
 }
 
@@ -122,9 +122,9 @@ test('a throttled donor tells its page and its peers that it does not compute', 
   await beside(0, 10_000);
   await beside(2, 2_500);
   expect(await runs()).toMatchObject([{ phase: 'running', throttled: true }]);
-  const [self] = unwrap(await membershipClient.getView(bus)).body.members;
+  const [self] = unwrap(await bus.ask(membershipContract.getView, {})).body.members;
   expect(self!.offer).toMatchObject({ reason: 'yielding', sandbox: { workersRunning: 0 } });
-  const { body } = unwrap(await schedulerClient.getMemberStatus(bus, { job }));
+  const { body } = unwrap(await bus.ask(schedulerContract.getMemberStatus, { job }));
   expect(body.runs).toMatchObject([{ phase: 'throttled' }]);
   await beside(0, 3_000);
   expect((await runs())[0]).not.toHaveProperty('throttled');

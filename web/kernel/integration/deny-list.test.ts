@@ -64,11 +64,10 @@ function deniedAt(peer: TestPeer): () => DeniedState | undefined {
 }
 
 const runsOf = async ({ kernel: { bus } }: TestPeer, job: JobId) =>
-  unwrap(await bus.ask(executorContract, 'runs', 'query', {})).body.running.filter(
-    (run) => run.job === job,
-  ).length;
+  unwrap(await bus.ask(executorContract.listRuns, {})).body.running.filter((run) => run.job === job)
+    .length;
 const recordsOf = async ({ kernel: { bus } }: TestPeer, job: JobId) =>
-  unwrap(await bus.ask(queueContract, 'records', 'query', { job })).body.records.length;
+  unwrap(await bus.ask(queueContract.listRecords, { job })).body.records.length;
 const noBugs = (peers: readonly TestPeer[]) =>
   expect(peers.flatMap(({ bugs }) => bugs)).toEqual([]);
 
@@ -76,9 +75,9 @@ test('a denied job stops everywhere and is neither stored nor claimed; its submi
   const { group, submitter, donors, peers, job, deny } = await working('deny a job');
   const { code } = (await group.summary(submitter, job))!.manifest;
   const holdsCode = async ({ kernel: { bus } }: TestPeer) =>
-    unwrap(
-      await bus.ask(blocksContract, 'objects', 'query', { of: 'all', max: 100 }),
-    ).body.objects.some(({ id }) => id === code);
+    unwrap(await bus.ask(blocksContract.listObjects, { of: 'all', max: 100 })).body.objects.some(
+      ({ id }) => id === code,
+    );
   expect(await Promise.all(donors.map(holdsCode))).toContain(true);
 
   await deny(1, [{ what: 'job', id: job, reason }]);
@@ -91,11 +90,9 @@ test('a denied job stops everywhere and is neither stored nor claimed; its submi
   const cause = `The operator of this site has denied this job: ${reason}`;
   const denied = (await group.summary(submitter, job))!;
   expect([denied.state, describeActivity(denied.activity)]).toEqual(['failed', cause]);
-  const signed = unwrap(
-    await submitter.kernel.bus.ask(ledgerContract, 'jobs', 'get', { job }),
-  ).body;
+  const signed = unwrap(await submitter.kernel.bus.ask(ledgerContract.fetchJob, { job })).body;
   const insisted = await group.clock.finish(
-    submitter.kernel.bus.ask(ledgerContract, 'jobs', 'insert', signed, {
+    submitter.kernel.bus.ask(ledgerContract.storeJob, signed, {
       peer: donors[0]!.kernel.self.peer,
     }),
   );
@@ -122,13 +119,11 @@ test('a denied identity loses its links and its stored data, and cannot connect'
   const { identity, peer } = submitter.kernel.self;
   await deny(1, [{ what: 'identity', id: identity, reason }]);
   for (const donor of donors) {
-    const { members } = unwrap(
-      await donor.kernel.bus.ask(membershipContract, 'members', 'query', {}),
-    ).body;
+    const { members } = unwrap(await donor.kernel.bus.ask(membershipContract.getView, {})).body;
     expect(members.some((member) => member.peer === peer && member.status === 'alive')).toBe(false);
     expect(await group.summary(donor, job)).toBeUndefined();
     const { objects } = unwrap(
-      await donor.kernel.bus.ask(blocksContract, 'objects', 'query', { of: 'all', max: 100 }),
+      await donor.kernel.bus.ask(blocksContract.listObjects, { of: 'all', max: 100 }),
     ).body;
     expect(objects.filter(({ by }) => by === identity)).toEqual([]);
   }
@@ -264,9 +259,8 @@ test('a member with a forged list is queried only once', async () => {
 });
 
 const manifestOf = async ({ kernel }: TestPeer, job: string) =>
-  unwrap(await kernel.bus.ask(ledgerContract, 'jobs', 'query', {})).body.jobs.find(
-    ({ id }) => id === job,
-  )!.manifest;
+  unwrap(await kernel.bus.ask(ledgerContract.listJobs, {})).body.jobs.find(({ id }) => id === job)!
+    .manifest;
 
 test('a donor never runs a job that it has reported, and the report reaches the operator once the server is up', async () => {
   const { group, desk, submitter, donors, job } = await working('report');
@@ -280,11 +274,9 @@ test('a donor never runs a job that it has reported, and the report reaches the 
     words: 'It looks for coins.',
     submitter: true,
   };
-  const first = unwrap(
-    await group.clock.finish(bus.ask(abuseContract, 'reports', 'create', report)),
-  ).body;
+  const first = unwrap(await group.clock.finish(bus.ask(abuseContract.reportJob, report))).body;
   expect(first).toEqual({ sent: false, reason: 'The server is away.' });
-  const { limits } = unwrap(await bus.ask(resourcesContract, 'state', 'get', {})).body;
+  const { limits } = unwrap(await bus.ask(resourcesContract.getState, {})).body;
   expect(limits.never).toEqual([job, submitter.kernel.self.identity]);
   await group.clock.until(
     async () => (await runsOf(donor, job)) === 0,
@@ -319,7 +311,7 @@ test('a site without an operator accepts no reports or lists, but a reported job
   const { bus } = peers[1]!.kernel;
   const state = deniedAt(peers[1]!);
   const reply = await group.clock.finish(
-    bus.ask(abuseContract, 'reports', 'create', {
+    bus.ask(abuseContract.reportJob, {
       job,
       manifest: await manifestOf(peers[0]!, job),
       reason: 'other',
@@ -328,9 +320,7 @@ test('a site without an operator accepts no reports or lists, but a reported job
     }),
   );
   expect(reply).toMatchObject({ ok: false, fault: { code: 'refused' } });
-  expect(unwrap(await bus.ask(resourcesContract, 'state', 'get', {})).body.limits.never).toEqual([
-    job,
-  ]);
+  expect(unwrap(await bus.ask(resourcesContract.getState, {})).body.limits.never).toEqual([job]);
   expect(state()).toMatchObject({ operator: null, version: 0 });
 });
 
@@ -340,9 +330,7 @@ test('if submitting needs a credential, tabs accept jobs of its holders until it
   /** One tab fetches the list, and the others get it from that tab. */
   const publish = async (...list: Parameters<typeof signedAccess>) => {
     desk.access = await signedAccess(...list);
-    unwrap(
-      await group.clock.finish(donors[0]!.kernel.bus.ask(abuseContract, 'lists', 'update', {})),
-    );
+    unwrap(await group.clock.finish(donors[0]!.kernel.bus.ask(abuseContract.refreshLists, {})));
     await group.clock.advance(soonMs);
   };
   await publish({

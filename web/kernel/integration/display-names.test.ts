@@ -28,7 +28,7 @@ function namesAt(peer: TestPeer, all: readonly TestPeer[]): Promise<Record<strin
 const call = async (group: TestGroup, peer: TestPeer, name: string) =>
   unwrap(
     await group.clock.finish(
-      peer.kernel.bus.ask(namesContract, 'own', 'replace', {
+      peer.kernel.bus.ask(namesContract.setOwnName, {
         name,
         at: Math.floor(group.clock.wall()),
       }),
@@ -86,9 +86,7 @@ test('a peer cannot set the name of another', async () => {
   unwrap(
     await group.clock.finish(
       eve.kernel.bus.ask(
-        namesContract,
-        'gossip',
-        'insert',
+        namesContract.pushGossip,
         { records: encodeWire([forged]) },
         { peer: ben.kernel.self.peer },
       ),

@@ -255,7 +255,7 @@ describe('repair', () => {
       if (peer !== boaster.kernel.self.peer)
         unwrap(
           await world.clock.finish(
-            boaster.kernel.bus.ask(blocksContract, 'holdings', 'update', request, { peer }),
+            boaster.kernel.bus.ask(blocksContract.announceHoldings, request, { peer }),
           ),
         );
     }
@@ -340,7 +340,7 @@ describe('a re-coding for a larger group', () => {
     await world.start('dan', 'eve');
     const liar = world.live.get('eve')!;
     const { manifest } = unwrap(
-      await world.clock.finish(liar.kernel.bus.ask(blocksContract, 'objects', 'get', { id })),
+      await world.clock.finish(liar.kernel.bus.ask(blocksContract.getManifest, { id })),
     ).body;
     const false6 = Array.from({ length: 6 }, (_, i) => bytesOf(150_000, `no slice ${i}`));
     const hashes = await Promise.all(false6.map((slice) => leafHash(testDigest, slice)));
@@ -359,9 +359,7 @@ describe('a re-coding for a larger group', () => {
     expect(manifest.k).toBe(1);
     const ask = { peer: ann!.kernel.self.peer };
     const contributed = unwrap(
-      await world.clock.finish(
-        liar.kernel.bus.ask(blocksContract, 'manifests', 'get', { id }, ask),
-      ),
+      await world.clock.finish(liar.kernel.bus.ask(blocksContract.fetchManifest, { id }, ask)),
     );
     for (const [i, { kernel }] of world.peers.entries()) {
       const options = { peer: kernel.self.peer, timeoutMs: 20_000 };
@@ -370,9 +368,7 @@ describe('a re-coding for a larger group', () => {
       unwrap(
         await world.clock.finish(
           bus.ask(
-            blocksContract,
-            'manifests',
-            'insert',
+            blocksContract.storeManifest,
             { manifest: 0 },
             { ...options, buffers: contributed.buffers },
           ),
@@ -380,15 +376,13 @@ describe('a re-coding for a larger group', () => {
       );
       unwrap(
         await world.clock.finish(
-          bus.ask(blocksContract, 'slices', 'insert', slice, { ...options, buffers: [false6[i]!] }),
+          bus.ask(blocksContract.storeSlice, slice, { ...options, buffers: [false6[i]!] }),
         ),
       );
       unwrap(
         await world.clock.finish(
           bus.ask(
-            blocksContract,
-            'recodings',
-            'insert',
+            blocksContract.storeRecoding,
             { recoding: 0, signature },
             { ...options, buffers: [document] },
           ),

@@ -42,7 +42,7 @@ class Town extends TestGroup {
   }
 
   async view(peer: TestPeer): Promise<GroupsView> {
-    return unwrap(await peer.kernel.bus.ask(groupsContract, 'neighbours', 'query', {})).body;
+    return unwrap(await peer.kernel.bus.ask(groupsContract.getView, {})).body;
   }
 
   inGroup(group: GroupId): TestPeer[] {
@@ -109,14 +109,12 @@ class Town extends TestGroup {
 
   linksOf(peer: TestPeer): Promise<PeerId[]> {
     return peer.kernel.bus
-      .ask(networkContract, 'links', 'query', {})
+      .ask(networkContract.listLinks, {})
       .then((answer) => unwrap(answer).body.links.map((link) => link.peer));
   }
 
   async members(peer: TestPeer): Promise<PeerId[]> {
-    const { members } = unwrap(
-      await peer.kernel.bus.ask(membershipContract, 'members', 'query', {}),
-    ).body;
+    const { members } = unwrap(await peer.kernel.bus.ask(membershipContract.getView, {})).body;
     return members.map((member) => member.peer);
   }
 }
@@ -354,7 +352,7 @@ test('a lookup reports the health of an object in a neighbouring group, and no h
   await town.donate(other);
   await town.bridged(12_000);
   const put = { name: 'tides', type: '', expires: town.clock.wall() + 3_600_000, segments: [0] };
-  const insert = one.kernel.bus.ask(blocksContract, 'objects', 'insert', put, {
+  const insert = one.kernel.bus.ask(blocksContract.putObject, put, {
     buffers: [encodeValue('six')],
   });
   const { id } = unwrap(await town.clock.finish(insert)).body;
@@ -363,9 +361,7 @@ test('a lookup reports the health of an object in a neighbouring group, and no h
   )!;
   const held = async (remote: boolean) => {
     const lookup = stranger.kernel.bus.ask(
-      blocksContract,
-      'objects',
-      'lookup',
+      blocksContract.getHealth,
       { id, remote },
       { timeoutMs: 20_000 },
     );

@@ -19,9 +19,7 @@ async function idleGroup(seed: string) {
   await group.clock.advance(minuteMs);
   const [victim, first, ...rest] = peers as [TestPeer, TestPeer, ...TestPeer[]];
   const suspects = async ({ kernel }: TestPeer) => {
-    const { members } = unwrap(
-      await kernel.bus.ask(membershipContract, 'members', 'query', {}),
-    ).body;
+    const { members } = unwrap(await kernel.bus.ask(membershipContract.getView, {})).body;
     return members.find(({ peer }) => peer === victim.kernel.self.peer)?.status !== 'alive';
   };
   return {
@@ -68,7 +66,7 @@ test('an upload quickly finds a member that fell silent while the group was idle
   const { group, first, silence, suspicions } = await idleGroup('upload');
   silence();
   const object = { name: 'file', type: '', expires: group.clock.wall() + 3_600_000, segments: [0] };
-  void first.kernel.bus.ask(blocksContract, 'objects', 'insert', object, {
+  void first.kernel.bus.ask(blocksContract.putObject, object, {
     buffers: [new Uint8Array(100)],
   });
   await group.clock.advance(quicklyMs);

@@ -14,9 +14,7 @@ async function withoutMeetingPoint(seed: string, names: readonly string[]) {
   for (const name of names) peers.push(await group.start(name));
   await group.joined(peers, 0);
   const links = async ({ kernel }: TestPeer): Promise<PeerId[]> =>
-    unwrap(await kernel.bus.ask(networkContract, 'links', 'query', {})).body.links.map(
-      ({ peer }) => peer,
-    );
+    unwrap(await kernel.bus.ask(networkContract.listLinks, {})).body.links.map(({ peer }) => peer);
   const mesh = async () =>
     (await Promise.all(peers.map(links))).every(({ length }) => length === peers.length - 1);
   await group.clock.until(mesh, 30_000, 'the mesh');
@@ -36,17 +34,13 @@ test('members that lost their link reconnect through another member', async () =
   ]);
   const [ann, bob] = peers as [TestPeer, TestPeer];
   const openedAt = async () => {
-    const { links: open } = unwrap(
-      await ann.kernel.bus.ask(networkContract, 'links', 'query', {}),
-    ).body;
+    const { links: open } = unwrap(await ann.kernel.bus.ask(networkContract.listLinks, {})).body;
     return open.find(({ peer }) => peer === peerOf(bob))?.openedAt;
   };
   const before = await openedAt();
   expect(before).toBeDefined();
   unwrap(
-    await group.clock.finish(
-      ann.kernel.bus.ask(networkContract, 'links', 'delete', { peer: peerOf(bob) }),
-    ),
+    await group.clock.finish(ann.kernel.bus.ask(networkContract.disconnect, { peer: peerOf(bob) })),
   );
   await group.clock.until(
     async () => (await mesh()) && (await openedAt()) !== before,
@@ -82,13 +76,7 @@ test('an offer is forwarded only for its author and to a reachable target; an in
   const nobody = `${'f'.repeat(32)}-${'0'.repeat(16)}` as PeerId;
   const offer = (to: PeerId, from: PeerId, peer: PeerId) =>
     group.clock.finish(
-      peers[0]!.kernel.bus.ask(
-        networkContract,
-        'introductions',
-        'create',
-        { to, from, offer: 'v=0' },
-        { peer },
-      ),
+      peers[0]!.kernel.bus.ask(networkContract.introduce, { to, from, offer: 'v=0' }, { peer }),
     );
   expect(await offer(cyd, bob, bob)).toMatchObject({ ok: false, fault: { code: 'refused' } });
   expect(await offer(nobody, ann, bob)).toMatchObject({
@@ -99,7 +87,7 @@ test('an offer is forwarded only for its author and to a reachable target; an in
   expect(await offer(cyd, ann, bob)).toMatchObject({ ok: false, fault: { code: 'malformed' } });
   const { bus } = peers[0]!.kernel;
   const dialled = await group.clock.finish(
-    bus.ask(networkContract, 'links', 'insert', { peer: nobody }, { timeoutMs: 20_000 }),
+    bus.ask(networkContract.connect, { peer: nobody }, { timeoutMs: 20_000 }),
   );
   expect(dialled).toMatchObject({ ok: false, fault: { code: 'unreachable' } });
   expect(bugs()).toEqual([]);

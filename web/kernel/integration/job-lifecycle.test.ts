@@ -129,7 +129,7 @@ describe('a group of kernels', () => {
       functions: [{ record, range: [0, 200] as [number, number], slice: slices[0]! }],
     };
     const hold = () => {
-      void bus.ask(queueContract, 'locks', 'create', { record });
+      void bus.ask(queueContract.acquireLock, { record });
       group.clock.after(2_000, hold);
     };
     for (const peer of [
@@ -138,7 +138,7 @@ describe('a group of kernels', () => {
       ...donors.map((donor) => donor.kernel.self.peer),
     ]) {
       const told = unwrap(
-        await group.clock.finish(bus.ask(queueContract, 'records', 'insert', labels, { peer })),
+        await group.clock.finish(bus.ask(queueContract.announceParts, labels, { peer })),
       );
       expect(told.body.refused).toBe(0);
       // Before the donors know of the part, or one of them would claim it.

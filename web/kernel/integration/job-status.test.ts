@@ -19,13 +19,7 @@ async function groupAtWork(seed: string) {
   await group.clock.advance(6_000);
   const status = async (at: TestPeer, of: JobId = job) =>
     group.clock.finish(
-      at.kernel.bus.ask(
-        schedulerContract,
-        'standings',
-        'query',
-        { job: of },
-        { timeoutMs: 10_000 },
-      ),
+      at.kernel.bus.ask(schedulerContract.collectJobStatus, { job: of }, { timeoutMs: 10_000 }),
     );
   return { group, peers, job, statusOf: status };
 }
@@ -75,13 +69,11 @@ test('a member that stops computing is deallocated within two heartbeats, and re
   const { group, peers, job, statusOf } = await groupAtWork('let go');
   const allocated = async (peer: TestPeer) =>
     unwrap(
-      await group.clock.finish(peer.kernel.bus.ask(schedulerContract, 'standings', 'get', { job })),
+      await group.clock.finish(peer.kernel.bus.ask(schedulerContract.getMemberStatus, { job })),
     ).body.allocated;
   expect(await allocated(peers[0]!)).toBe(true);
   const consent = (donating: boolean) =>
-    group.clock.finish(
-      peers[0]!.kernel.bus.ask(resourcesContract, 'consent', 'replace', { donating }),
-    );
+    group.clock.finish(peers[0]!.kernel.bus.ask(resourcesContract.setConsent, { donating }));
   unwrap(await consent(false));
   await group.clock.advance(2 * probeEveryMs);
   expect(await allocated(peers[0]!)).toBe(false);
@@ -95,14 +87,10 @@ test('a member whose user declines the job reports that, and others are allocate
   const submitter = peers[3]!.kernel.self.identity;
   const statusAt = async (peer: TestPeer, of: JobId) =>
     unwrap(
-      await group.clock.finish(
-        peer.kernel.bus.ask(schedulerContract, 'standings', 'get', { job: of }),
-      ),
+      await group.clock.finish(peer.kernel.bus.ask(schedulerContract.getMemberStatus, { job: of })),
     ).body;
   const never = (list: readonly string[]) =>
-    group.clock.finish(
-      peers[0]!.kernel.bus.ask(resourcesContract, 'limits', 'update', { never: [...list] }),
-    );
+    group.clock.finish(peers[0]!.kernel.bus.ask(resourcesContract.setLimits, { never: [...list] }));
   expect((await statusAt(peers[0]!, job)).allocated).toBe(true);
   unwrap(await never([submitter]));
   await group.clock.advance(probeEveryMs);

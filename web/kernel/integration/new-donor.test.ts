@@ -15,7 +15,7 @@ async function groupWithJob(seed: string) {
   await group.joined([submitter, keeper], 1);
   const job = await group.submit(submitter, 100_000);
   const contributed = async ({ kernel }: TestPeer) =>
-    unwrap(await group.clock.finish(kernel.bus.ask(schedulerContract, 'state', 'get', {}))).body;
+    unwrap(await group.clock.finish(kernel.bus.ask(schedulerContract.getState, {}))).body;
   return { group, submitter, keeper, job, contributed };
 }
 
@@ -49,7 +49,7 @@ test('a new donor commits the finished items of its first part early, and every 
   );
   expect((await contributed(donor)).itemsDone * itemMs).toBeGreaterThan(1_000);
   const told = unwrap(
-    await group.clock.finish(submitter.kernel.bus.ask(ledgerContract, 'decisions', 'get', { job })),
+    await group.clock.finish(submitter.kernel.bus.ask(ledgerContract.getFold, { job })),
   ).body;
   expect(told.surplusItems).toBe(0);
 });

@@ -27,13 +27,11 @@ async function made(fill: number) {
 async function seen(peer: TestPeer) {
   const { bus } = peer.kernel;
   return {
-    members: unwrap(await bus.ask(membershipContract, 'members', 'query', {}))
+    members: unwrap(await bus.ask(membershipContract.getView, {}))
       .body.members.map((member) => member.peer)
       .toSorted(),
-    links: unwrap(await bus.ask(networkContract, 'links', 'query', {})).body.links.map(
-      (link) => link.peer,
-    ),
-    jobs: unwrap(await bus.ask(ledgerContract, 'jobs', 'query', {})).body.jobs.length,
+    links: unwrap(await bus.ask(networkContract.listLinks, {})).body.links.map((link) => link.peer),
+    jobs: unwrap(await bus.ask(ledgerContract.listJobs, {})).body.jobs.length,
   };
 }
 const peersOf = (peers: readonly TestPeer[]) =>
@@ -139,7 +137,7 @@ it('groups are neighbours, and have bridges, only inside their network', async (
     outside.push(await group.start(`out ${i}`));
   }
   const neighboursOf = async ({ kernel }: TestPeer) =>
-    unwrap(await kernel.bus.ask(groupsContract, 'neighbours', 'query', {})).body.neighbours;
+    unwrap(await kernel.bus.ask(groupsContract.getView, {})).body.neighbours;
   for (const town of [inside, outside]) {
     await group.clock.until(
       async () =>

@@ -1,14 +1,12 @@
 // What a donor claims, runs, commits and reports, as its contracts and its sandbox show it.
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
-import { ledgerClient } from '../clients/ledger.ts';
-import { queueClient } from '../clients/queue.ts';
-import { resourcesClient } from '../clients/resources.ts';
-import { schedulerClient } from '../clients/scheduler.ts';
+import { ledgerContract } from '../protocol/contracts/ledger.ts';
+import { queueContract } from '../protocol/contracts/queue.ts';
 import type { JobId } from '../lib/ids.ts';
 import { FaultError, unwrap, type Outcome } from '../lib/outcome.ts';
 import { interruptionsMax, itemAttemptsMax, partTargetMs } from '../limits.ts';
 import type { Contract } from '../protocol/contract.ts';
-import type { Limits } from '../protocol/contracts/resources.ts';
+import { resourcesContract, type Limits } from '../protocol/contracts/resources.ts';
 import { schedulerContract } from '../protocol/contracts/scheduler.ts';
 import type { JobManifest } from '../protocol/jobs/job-manifest.ts';
 import { serviceCatalogue } from '../service-catalogue.ts';
@@ -63,7 +61,7 @@ async function join(
   if (cores > 0) await group.donate(peer, cores);
   await clock.advance(3_000);
   const { bus, self } = peer.kernel;
-  const onAppend = vi.spyOn(queue.handlers().records, 'create');
+  const onAppend = vi.spyOn(queue.handlers(), 'appendParts');
   const reply = async <Body>(request: Promise<Outcome<{ body: Body }>>) =>
     unwrap(await clock.finish(request)).body;
   return {
@@ -79,12 +77,13 @@ async function join(
     reply,
     submit: (items: number, changes?: Partial<JobManifest>) =>
       group.submit(peer, items, undefined, cores === 0, changes),
-    setLimits: (limits: Partial<Limits>) => reply(resourcesClient.setLimits(bus, limits)),
-    state: () => reply(bus.ask(schedulerContract, 'state', 'get', {})),
-    claims: async () => (await reply(queueClient.listClaims(bus))).claims,
-    receipts: async () => (await reply(schedulerClient.listReceipts(bus))).receipts,
+    setLimits: (limits: Partial<Limits>) => reply(bus.ask(resourcesContract.setLimits, limits)),
+    state: () => reply(bus.ask(schedulerContract.getState, {})),
+    claims: async () => (await reply(bus.ask(queueContract.listClaims, {}))).claims,
+    receipts: async () => (await reply(bus.ask(schedulerContract.listReceipts, {}))).receipts,
     committed: async (job: JobId) => (await group.summary(peer, job))!.committed,
-    loadErrors: async (job: JobId) => (await reply(ledgerClient.getFold(bus, { job }))).unloadable,
+    loadErrors: async (job: JobId) =>
+      (await reply(bus.ask(ledgerContract.getFold, { job }))).unloadable,
     /** Expects the job to end with a result for every item. */
     finish: async (job: JobId, withinMs = 60_000) => {
       const { state, committed, items } = await group.ended(peer, job, withinMs);
@@ -105,7 +104,7 @@ describe('a donor', () => {
     await ann.finish(job, 15_000 / 0.93);
     await clock.advance(4_000);
     expect(ann.started).toHaveLength(3_000);
-    expect((await ann.reply(queueClient.listRecords(ann.bus, { job }))).records).toEqual([]);
+    expect((await ann.reply(ann.bus.ask(queueContract.listRecords, { job }))).records).toEqual([]);
     const { cpuMs, partsDone: parts, ...state } = await ann.state();
     expect(state).toEqual({
       itemsDone: 3_000,
@@ -141,7 +140,7 @@ describe('a donor', () => {
     const bob = await join(group, 'bob', 0);
     const job = await bob.submit(40);
     const claimed = async () =>
-      (await bob.reply(queueClient.listRecords(bob.bus, { job }))).records.filter(
+      (await bob.reply(bob.bus.ask(queueContract.listRecords, { job }))).records.filter(
         ({ state }) => state === 'claimed',
       ).length;
     await clock.advance(2_500);
@@ -160,7 +159,7 @@ describe('a donor', () => {
     const job = await ann.submit(20, { v: 2, open: true });
     await clock.advance(5_000);
     expect(await ann.committed(job)).toBe(20);
-    const onClaim = vi.spyOn(ann.queue.handlers().claims, 'create');
+    const onClaim = vi.spyOn(ann.queue.handlers(), 'claim');
     await clock.advance(10_000);
     expect(onClaim).not.toHaveBeenCalled();
     expect((await ann.state()).waitingFor).toBe('The open jobs are waiting for more input.');
@@ -186,7 +185,7 @@ describe('a donor', () => {
     await ann.setLimits({ ...yielding, idleAfterSeconds: 30 });
     const [other, forced] = [await ann.submit(200), await ann.submit(100)];
     await clock.until(async () => (await ann.committed(other)) > 0, 60_000);
-    await ann.reply(resourcesClient.forceJob(ann.bus, { job: forced }));
+    await ann.reply(ann.bus.ask(resourcesContract.forceJob, { job: forced }));
     ann.input();
     await clock.advance(500);
     const before = await ann.committed(other);
@@ -230,7 +229,7 @@ describe('a donor', () => {
     await ann.submit(20);
     await clock.advance(500);
     const records = (await ann.claims()).map(({ record }) => record);
-    const onRelease = vi.spyOn(ann.queue.handlers().claims, 'delete');
+    const onRelease = vi.spyOn(ann.queue.handlers(), 'endClaim');
     ann.queue.context().publish('lost', { records });
     await clock.advance(100);
     expect(onRelease.mock.calls[0]?.[0]).toMatchObject({ record: records[1], how: 'release' });
@@ -244,7 +243,7 @@ describe('a donor', () => {
       const job = await ann.submit(20);
       await clock.advance(500);
       const body = { kind: 'setting', version: 1, [state]: true } as const;
-      await ann.reply(ledgerClient.createEvent(ann.bus, { job, body }));
+      await ann.reply(ann.bus.ask(ledgerContract.createEvent, { job, body }));
       await clock.advance(1_000);
       expect([await ann.claims(), ann.sandbox.busy()]).toEqual([[], []]);
       expect([ann.started.length, await ann.committed(job)]).toEqual([2, 0]);
@@ -343,7 +342,7 @@ describe('an item that throws', () => {
 test('a part whose result cannot be stored is released, and runs again', async () => {
   const { group, ann } = await loneDonor(1, taking(50));
   const job = await ann.submit(1);
-  const onInsert = vi.spyOn(ann.blocks.handlers().objects, 'insert');
+  const onInsert = vi.spyOn(ann.blocks.handlers(), 'putObject');
   onInsert.mockRejectedValue(new FaultError('unreachable', 'No store answers.'));
   await group.clock.until(() => ann.started.length === 2, 20_000);
   onInsert.mockRestore();

@@ -12,9 +12,8 @@ const minute = 60_000;
 const quick = (index: number) => ({ ms: 20, value: index * 2 });
 
 async function spansAt({ kernel }: TestPeer, job: JobId): Promise<readonly DecidedSpan[]> {
-  return unwrap(
-    await kernel.bus.ask(ledgerContract, 'decisions', 'query', { job, from: 0, max: 10_000 }),
-  ).body.spans;
+  return unwrap(await kernel.bus.ask(ledgerContract.listDecided, { job, from: 0, max: 10_000 }))
+    .body.spans;
 }
 const byItem = (spans: readonly DecidedSpan[]) =>
   new Map(
@@ -23,7 +22,7 @@ const byItem = (spans: readonly DecidedSpan[]) =>
     ),
   );
 const jobsAt = async ({ kernel }: TestPeer) =>
-  unwrap(await kernel.bus.ask(ledgerContract, 'jobs', 'query', {})).body.jobs;
+  unwrap(await kernel.bus.ask(ledgerContract.listJobs, {})).body.jobs;
 
 async function left(seed: string, items: number) {
   const group = new TestGroup({ seed, script: quick });
@@ -58,9 +57,7 @@ it('results read on another machine during the job are the same at its end, ther
   unwrap(
     await group.clock.finish(
       elsewhere.kernel.bus.ask(
-        ledgerContract,
-        'events',
-        'create',
+        ledgerContract.createEvent,
         { job, body: { kind: 'accepted', spans: taken } },
         { timeoutMs: 20_000 },
       ),
@@ -101,13 +98,7 @@ it('results stay available until the job expires, whoever is offline, and are de
   for (const id of results) {
     const { k, online } = unwrap(
       await group.clock.finish(
-        elsewhere.kernel.bus.ask(
-          blocksContract,
-          'objects',
-          'lookup',
-          { id },
-          { timeoutMs: 20_000 },
-        ),
+        elsewhere.kernel.bus.ask(blocksContract.getHealth, { id }, { timeoutMs: 20_000 }),
       ),
     ).body;
     // One more than needed, so that another donor may leave.
@@ -121,7 +112,7 @@ it('results stay available until the job expires, whoever is offline, and are de
   for (const peer of [elsewhere, ...donors]) {
     expect(await jobsAt(peer)).toEqual([]);
     const { objects } = unwrap(
-      await peer.kernel.bus.ask(blocksContract, 'objects', 'query', { of: 'all', max: 1_000 }),
+      await peer.kernel.bus.ask(blocksContract.listObjects, { of: 'all', max: 1_000 }),
     ).body;
     expect(objects).toEqual([]);
     expect(unwrap(await peer.storage.keys('slices', ''))).toEqual([]);
@@ -148,8 +139,8 @@ it('a donor that imports the identity of the submitter keeps its store, keeps co
   ).toEqual(Array.from({ length: 600 }, (_, index) => index * 2));
   // Others see its new identity, and that it still donates.
   await group.joined([became, donors[1]!, donors[2]!], 3);
-  const done = unwrap(await donors[1]!.kernel.bus.ask(ledgerContract, 'decisions', 'get', { job }))
-    .body.contributors;
+  const done = unwrap(await donors[1]!.kernel.bus.ask(ledgerContract.getFold, { job })).body
+    .contributors;
   expect(done.map(({ identity }) => identity)).toEqual(
     expect.arrayContaining([became.kernel.self.identity, donors[0]!.kernel.self.identity]),
   );

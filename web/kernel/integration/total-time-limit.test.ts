@@ -33,9 +33,9 @@ test('a job that exceeds its processor time ends everywhere with that reason, ke
   await group.clock.advance(3_000);
   for (const donor of donors) {
     expect(describeActivity((await group.summary(donor, job))!.activity)).toBe(reason);
-    expect(
-      unwrap(await donor.kernel.bus.ask(executorContract, 'runs', 'query', {})).body.running,
-    ).toEqual([]);
+    expect(unwrap(await donor.kernel.bus.ask(executorContract.listRuns, {})).body.running).toEqual(
+      [],
+    );
   }
 });
 

@@ -25,21 +25,21 @@ async function network(tabCount: number, directory: MemoryDirectoryOptions) {
       peer: self.peer,
       group: () => self.group(),
       async announce(keys: string[], shared = false, owner = 'test') {
-        await bus.ask(trackerContract, 'keys', 'replace', { owner, keys, shared });
+        await bus.ask(trackerContract.announceKeys, { owner, keys, shared });
         await clock.advance(300);
       },
       lookup: async (key: string) =>
-        unwrap(await clock.finish(bus.ask(trackerContract, 'groups', 'lookup', { key }))).body,
+        unwrap(await clock.finish(bus.ask(trackerContract.findGroups, { key }))).body,
       contacts: async (group: GroupId) =>
-        unwrap(await clock.finish(bus.ask(trackerContract, 'contacts', 'get', { group }))).body,
+        unwrap(await clock.finish(bus.ask(trackerContract.getContacts, { group }))).body,
       demand: (...digits: string[]) =>
-        bus.ask(trackerContract, 'demand', 'replace', {
+        bus.ask(trackerContract.setDemand, {
           jobs: digits.map((digit) => jobId(digit.repeat(64))),
         }),
       async subscribe() {
         const lists: GroupDemand[][] = [];
         bus.watch(trackerContract, 'demand', ({ groups }) => lists.push(groups));
-        await bus.ask(trackerContract, 'demand', 'update', { subscribed: true });
+        await bus.ask(trackerContract.subscribeToDemand, { subscribed: true });
         await clock.advance(300);
         return lists;
       },
@@ -148,7 +148,7 @@ test('a burst of lookups is paced, and all are answered', async () => {
   const { first, clock } = await network(1, {});
   const began = clock.now();
   const lookups = Array.from({ length: 160 }, (_, i) =>
-    first.bus.ask(trackerContract, 'groups', 'lookup', { key: `key ${i}` }),
+    first.bus.ask(trackerContract.findGroups, { key: `key ${i}` }),
   );
   expect(
     (await clock.finish(Promise.all(lookups))).every((reply) => unwrap(reply).body.online),
@@ -214,9 +214,7 @@ test('any group is counted in the census, and can be dialled for its status', as
   await world.donate(first, 1);
   const job = await world.submit(first, 1, undefined, false);
   await clock.advance(6_000);
-  const { census } = unwrap(
-    await clock.finish(last.bus.ask(trackerContract, 'census', 'get', {})),
-  ).body;
+  const { census } = unwrap(await clock.finish(last.bus.ask(trackerContract.getCensus, {}))).body;
   expect(census?.totals).toEqual({
     groups: tabs.length,
     members: tabs.length,
@@ -228,7 +226,7 @@ test('any group is counted in the census, and can be dialled for its status', as
   for (const tab of tabs) {
     const peer = (await tab.contacts(first.group())).contacts[0]!;
     const status = unwrap(
-      await clock.finish(tab.bus.ask(trackerContract, 'status', 'get', {}, { peer })),
+      await clock.finish(tab.bus.ask(trackerContract.getGroupStatus, {}, { peer })),
     ).body;
     expect(status).toMatchObject({
       members: [{ peer: first.peer }],

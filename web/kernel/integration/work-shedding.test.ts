@@ -28,7 +28,7 @@ async function surplusOf(
   job: Awaited<ReturnType<TestGroup['submit']>>,
 ) {
   const detail = unwrap(
-    await group.clock.finish(peer.kernel.bus.ask(ledgerContract, 'decisions', 'get', { job })),
+    await group.clock.finish(peer.kernel.bus.ask(ledgerContract.getFold, { job })),
   ).body;
   return { surplus: detail.surplusItems, donors: detail.contributors.length };
 }
@@ -75,7 +75,7 @@ describe('a donor with one long part', () => {
     await group.clock.advance(10_000);
     for (const peer of [submitter, donor, second]) {
       expect(
-        unwrap(await peer.kernel.bus.ask(queueContract, 'records', 'query', { job })).body.records,
+        unwrap(await peer.kernel.bus.ask(queueContract.listRecords, { job })).body.records,
       ).toEqual([]);
       expect(peer.bugs).toEqual([]);
     }

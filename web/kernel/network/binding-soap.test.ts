@@ -89,24 +89,21 @@ test.each([
 
 const shelfContract = contract({
   name: 'shelf',
-  resources: {
-    things: {
-      get: operation(
-        'member',
-        v.strictObject({ data: bufferIndex }),
-        v.strictObject({ data: bufferIndex, length: natural }),
-      ),
-    },
+  operations: {
+    getThings: operation(
+      'things/get',
+      'member',
+      v.strictObject({ data: bufferIndex }),
+      v.strictObject({ data: bufferIndex, length: natural }),
+    ),
   },
   publishes: {},
 });
 const shelf: ServiceFactory<typeof shelfContract> = () => ({
   contract: shelfContract,
   handlers: {
-    things: {
-      get: (_, { buffers: [given] }) =>
-        new WithBuffers({ data: 0, length: given!.length }, [given!.slice().reverse()]),
-    },
+    getThings: (_, { buffers: [given] }) =>
+      new WithBuffers({ data: 0, length: given!.length }, [given!.slice().reverse()]),
   },
   start: () => undefined,
 });
@@ -130,13 +127,7 @@ test('a tab that lists SOAP uses it with one that does not, including buffers', 
     const [ada, bob] = [await start('ada', ['soap']), await start('bob')];
     const given = Uint8Array.from({ length: 300_000 }, (_, i) => i % 251);
     const answer = await clock.finish(
-      ada.bus.ask(
-        shelfContract,
-        'things',
-        'get',
-        { data: 0 },
-        { peer: bob.self.peer, buffers: [given] },
-      ),
+      ada.bus.ask(shelfContract.getThings, { data: 0 }, { peer: bob.self.peer, buffers: [given] }),
     );
     expect(answer).toMatchObject({ ok: true, value: { body: { length: 300_000 } } });
     expect(answer.ok && Buffer.compare(answer.value.buffers[0]!, given.slice().reverse())).toBe(0);

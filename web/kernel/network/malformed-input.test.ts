@@ -19,19 +19,17 @@ async function setUp() {
   const net = new MemoryNetwork(clock, seededRandom('garbage'));
   const ada = await clock.finish(testKernel({ name: 'ada', clock, transport: net.transport() }));
   const bob = await clock.finish(testKernel({ name: 'bob', clock, transport: net.transport() }));
-  const linked = await clock.finish(
-    bob.bus.ask(networkContract, 'links', 'insert', { peer: ada.self.peer }),
-  );
+  const linked = await clock.finish(bob.bus.ask(networkContract.connect, { peer: ada.self.peer }));
   if (!linked.ok) throw new Error(linked.fault.message);
   let mallories = 0;
   const mallory = () => connectMisbehavingPeer(`mallory ${mallories++}`, clock, net, ada.self);
   const linksOfAda = async (): Promise<PeerId[]> => {
-    const answer = await ada.bus.ask(networkContract, 'links', 'query', {});
+    const answer = await ada.bus.ask(networkContract.listLinks, {});
     return answer.ok ? answer.value.body.links.map(({ peer }) => peer) : [];
   };
   const honestWorks = async () => {
     const answer = await clock.finish(
-      bob.bus.ask(clockContract, 'time', 'get', {}, { peer: ada.self.peer }),
+      bob.bus.ask(clockContract.getTime, {}, { peer: ada.self.peer }),
     );
     expect(answer.ok).toBe(true);
     expect([...ada.reports, ...bob.reports].filter(({ level }) => level === 'bug')).toEqual([]);

@@ -15,30 +15,32 @@ import { clockContract } from '../protocol/contracts/clock.ts';
 /** A test service that stores its input, echoes requests, and may respond slowly. */
 const shelfContract = contract({
   name: 'shelf',
-  resources: {
-    things: {
-      insert: operation(
-        'member',
-        v.strictObject({ data: listOf(bufferIndex, 64) }),
-        v.strictObject({ lengths: listOf(natural, 64) }),
-      ),
-      get: operation(
-        'member',
-        v.strictObject({ bytes: natural }),
-        v.strictObject({ data: bufferIndex }),
-      ),
-      query: operation(
-        'member',
-        v.strictObject({ text: v.string() }),
-        v.strictObject({ text: v.string() }),
-      ),
-      /** Replies with the request's buffers. */
-      replace: operation('member', empty, empty),
-      /** Never responds. */
-      lookup: operation('member', empty, empty),
-    },
-    secrets: { get: operation('local', empty, empty) },
-    news: { insert: operation('local', v.strictObject({ text: v.string() }), empty) },
+  operations: {
+    insertThings: operation(
+      'things/insert',
+      'member',
+      v.strictObject({ data: listOf(bufferIndex, 64) }),
+      v.strictObject({ lengths: listOf(natural, 64) }),
+    ),
+    getThings: operation(
+      'things/get',
+      'member',
+      v.strictObject({ bytes: natural }),
+      v.strictObject({ data: bufferIndex }),
+    ),
+    queryThings: operation(
+      'things/query',
+      'member',
+      v.strictObject({ text: v.string() }),
+      v.strictObject({ text: v.string() }),
+    ),
+    /** Replies with the request's buffers. */
+    replaceThings: operation('things/replace', 'member', empty, empty),
+    /** Never responds. */
+    lookupThings: operation('things/lookup', 'member', empty, empty),
+
+    getSecrets: operation('secrets/get', 'local', empty, empty),
+    insertNews: operation('news/insert', 'local', v.strictObject({ text: v.string() }), empty),
   },
   publishes: { news: v.strictObject({ text: v.string() }) },
   memberPublications: ['news'],
@@ -47,19 +49,15 @@ const shelfContract = contract({
 const shelf: ServiceFactory<typeof shelfContract> = (context) => ({
   contract: shelfContract,
   handlers: {
-    things: {
-      insert: (_, call) => ({ lengths: call.buffers.map((buffer) => buffer.length) }),
-      get: ({ bytes }) => new WithBuffers({ data: 0 }, [pattern(bytes)]),
-      query: ({ text }) => ({ text }),
-      replace: (_, call) => new WithBuffers({}, call.buffers),
-      lookup: () => new Promise(() => undefined),
-    },
-    secrets: { get: () => ({}) },
-    news: {
-      insert: ({ text }) => {
-        context.publish('news', { text });
-        return {};
-      },
+    insertThings: (_, call) => ({ lengths: call.buffers.map((buffer) => buffer.length) }),
+    getThings: ({ bytes }) => new WithBuffers({ data: 0 }, [pattern(bytes)]),
+    queryThings: ({ text }) => ({ text }),
+    replaceThings: (_, call) => new WithBuffers({}, call.buffers),
+    lookupThings: () => new Promise(() => undefined),
+    getSecrets: () => ({}),
+    insertNews: ({ text }) => {
+      context.publish('news', { text });
+      return {};
     },
   },
   start: () => undefined,
@@ -79,13 +77,13 @@ async function tabs(names: readonly string[], options: MemoryNetworkOptions = {}
   }
   const link = async (a: string, b: string) => {
     const outcome = await clock.finish(
-      kernels[a]!.bus.ask(networkContract, 'links', 'insert', { peer: kernels[b]!.self.peer }),
+      kernels[a]!.bus.ask(networkContract.connect, { peer: kernels[b]!.self.peer }),
     );
     if (!outcome.ok) throw new Error(outcome.fault.message);
     await clock.advance(50);
   };
   const linksOf = async (name: string): Promise<PeerId[]> => {
-    const outcome = await kernels[name]!.bus.ask(networkContract, 'links', 'query', {});
+    const outcome = await kernels[name]!.bus.ask(networkContract.listLinks, {});
     return outcome.ok ? outcome.value.body.links.map(({ peer }) => peer) : [];
   };
   return { clock, net, kernels, link, linksOf };
@@ -95,28 +93,20 @@ test('a remote service is called by URI like a local one', async () => {
   const { clock, kernels } = await tabs(['ada', 'bob']);
   const { ada, bob } = kernels as { ada: TestKernel; bob: TestKernel };
   const ask = (peer?: PeerId) =>
-    ada.bus.ask(
-      shelfContract,
-      'things',
-      'query',
-      { text: 'hello' },
-      peer === undefined ? {} : { peer },
-    );
+    ada.bus.ask(shelfContract.queryThings, { text: 'hello' }, peer === undefined ? {} : { peer });
   expect(await clock.finish(ask(bob.self.peer))).toEqual(await clock.finish(ask()));
-  const time = await clock.finish(
-    ada.bus.ask(clockContract, 'time', 'get', {}, { peer: bob.self.peer }),
-  );
+  const time = await clock.finish(ada.bus.ask(clockContract.getTime, {}, { peer: bob.self.peer }));
   expect(time.ok && time.value.body).toBeGreaterThan(1_000);
   const heard: string[] = [];
   const cancel = ada.bus.watch(shelfContract, 'news', ({ text }) => heard.push(text), {
     peer: bob.self.peer,
   });
   await clock.advance(100);
-  await bob.bus.ask(shelfContract, 'news', 'insert', { text: 'one' });
-  await bob.bus.ask(shelfContract, 'news', 'insert', { text: 'two' });
+  await bob.bus.ask(shelfContract.insertNews, { text: 'one' });
+  await bob.bus.ask(shelfContract.insertNews, { text: 'two' });
   await clock.advance(100);
   cancel();
-  await bob.bus.ask(shelfContract, 'news', 'insert', { text: 'three' });
+  await bob.bus.ask(shelfContract.insertNews, { text: 'three' });
   await clock.advance(100);
   expect(heard).toEqual(['one', 'two']);
 });
@@ -128,15 +118,15 @@ test('a one-way message is delivered without a response, also by relay and when 
   await link('bob', 'cy');
   await clock.advance(1_000);
   const bytesOf = async (of: TestKernel) => {
-    const links = await of.bus.ask(networkContract, 'links', 'query', {});
+    const links = await of.bus.ask(networkContract.listLinks, {});
     return links.ok
       ? links.value.body.links.map(({ bytesIn, bytesOut }) => ({ in: bytesIn, out: bytesOut }))[0]!
       : { in: 0, out: 0 };
   };
   const before = { ada: await bytesOf(ada), cy: await bytesOf(cy) };
-  ada.bus.tell(shelfContract, 'things', 'query', { text: 'hello' }, bob.self.peer);
-  ada.bus.tell(shelfContract, 'secrets', 'get', {}, bob.self.peer);
-  ada.bus.tell(shelfContract, 'things', 'query', { text: 'hello' }, cy.self.peer);
+  ada.bus.tell(shelfContract.queryThings, { text: 'hello' }, bob.self.peer);
+  ada.bus.tell(shelfContract.getSecrets, {}, bob.self.peer);
+  ada.bus.tell(shelfContract.queryThings, { text: 'hello' }, cy.self.peer);
   await clock.advance(10_000);
   const after = { ada: await bytesOf(ada), cy: await bytesOf(cy) };
   expect(after.ada.out).toBeGreaterThan(before.ada.out);
@@ -150,9 +140,7 @@ test('small buffers travel in their frame, and arrive with memory of their own',
   const { ada, bob } = kernels as { ada: TestKernel; bob: TestKernel };
   const buffers = [pattern(3), pattern(0), pattern(1_000)];
   const echo = () =>
-    clock.finish(
-      ada.bus.ask(shelfContract, 'things', 'replace', {}, { peer: bob.self.peer, buffers }),
-    );
+    clock.finish(ada.bus.ask(shelfContract.replaceThings, {}, { peer: bob.self.peer, buffers }));
   await echo();
   let messages = 0;
   net.intercept = (message) => {
@@ -171,27 +159,19 @@ test('buffers arrive byte for byte, empty ones too, in both directions', async (
   const peer = bob.self.peer;
   const put = await clock.finish(
     ada.bus.ask(
-      shelfContract,
-      'things',
-      'insert',
+      shelfContract.insertThings,
       { data: [0, 1, 2, 3] },
       { peer, buffers: [pattern(0), pattern(3_000_000), pattern(0), pattern(70_000)] },
     ),
   );
   expect(put).toMatchObject({ ok: true, value: { body: { lengths: [0, 3_000_000, 0, 70_000] } } });
   const got = await clock.finish(
-    ada.bus.ask(shelfContract, 'things', 'get', { bytes: 2_500_001 }, { peer }),
+    ada.bus.ask(shelfContract.getThings, { bytes: 2_500_001 }, { peer }),
   );
   expect(got.ok && Buffer.compare(got.value.buffers[0]!, pattern(2_500_001))).toBe(0);
   expect(
     await clock.finish(
-      ada.bus.ask(
-        shelfContract,
-        'things',
-        'insert',
-        { data: [0] },
-        { peer, buffers: [pattern(0)] },
-      ),
+      ada.bus.ask(shelfContract.insertThings, { data: [0] }, { peer, buffers: [pattern(0)] }),
     ),
   ).toMatchObject({
     ok: true,
@@ -203,42 +183,34 @@ test('unknown names, refusals, bad requests and missed deadlines are typed fault
   const { clock, kernels } = await tabs(['ada', 'bob']);
   const { ada, bob } = kernels as { ada: TestKernel; bob: TestKernel };
   const peer = bob.self.peer;
-  const nowhere = contract({ ...shelfContract, name: 'nowhere' });
+  const nowhere = { ...shelfContract.queryThings, service: 'nowhere' };
   const code = async (work: Promise<{ ok: boolean; fault?: { code: string } }>) =>
     (await clock.finish(work)).fault?.code;
-  expect(await code(ada.bus.ask(nowhere, 'things', 'query', { text: '' }, { peer }))).toBe(
-    'unknown-uri',
+  expect(await code(ada.bus.ask(nowhere, { text: '' }, { peer }))).toBe('unknown-uri');
+  expect(await code(ada.bus.ask(shelfContract.getSecrets, {}, { peer }))).toBe('refused');
+  expect(await code(ada.bus.ask(shelfContract.queryThings, { text: 7 as never }, { peer }))).toBe(
+    'malformed',
   );
-  expect(await code(ada.bus.ask(shelfContract, 'secrets', 'get', {}, { peer }))).toBe('refused');
+  expect(await code(ada.bus.ask(shelfContract.lookupThings, {}, { peer, timeoutMs: 300 }))).toBe(
+    'too-late',
+  );
   expect(
-    await code(ada.bus.ask(shelfContract, 'things', 'query', { text: 7 as never }, { peer })),
-  ).toBe('malformed');
-  expect(
-    await code(ada.bus.ask(shelfContract, 'things', 'lookup', {}, { peer, timeoutMs: 300 })),
-  ).toBe('too-late');
-  expect(
-    await code(
-      ada.bus.ask(shelfContract, 'things', 'query', { text: 'x'.repeat(5_000_000) }, { peer }),
-    ),
+    await code(ada.bus.ask(shelfContract.queryThings, { text: 'x'.repeat(5_000_000) }, { peer })),
   ).toBe('too-large');
   expect(
-    await code(
-      ada.bus.ask(shelfContract, 'things', 'query', { text: (() => 1) as never }, { peer }),
-    ),
+    await code(ada.bus.ask(shelfContract.queryThings, { text: (() => 1) as never }, { peer })),
   ).toBe('malformed');
   expect(
     await code(
       ada.bus.ask(
-        shelfContract,
-        'things',
-        'insert',
+        shelfContract.insertThings,
         { data: [] },
         { peer, buffers: [new Uint8Array(64 * 1024 * 1024 + 1)] },
       ),
     ),
   ).toBe('too-large');
   expect(
-    await code(ada.bus.ask(shelfContract, 'things', 'query', { text: 'still here' }, { peer })),
+    await code(ada.bus.ask(shelfContract.queryThings, { text: 'still here' }, { peer })),
   ).toBeUndefined();
   expect([...ada.reports, ...bob.reports].filter(({ level }) => level === 'bug')).toEqual([]);
 });
@@ -253,7 +225,7 @@ test('a body larger than a channel message is fragmented and reassembled', async
   const answers = await clock.finish(
     Promise.all(
       ['before', text, 'after'].map((one) =>
-        ada.bus.ask(shelfContract, 'things', 'query', { text: one }, { peer: bob.self.peer }),
+        ada.bus.ask(shelfContract.queryThings, { text: one }, { peer: bob.self.peer }),
       ),
     ),
   );
@@ -268,9 +240,9 @@ test('requests beyond the limit are refused immediately, and responses free capa
   const { clock, kernels } = await tabs(['ada', 'bob']);
   const { ada, bob } = kernels as { ada: TestKernel; bob: TestKernel };
   const peer = bob.self.peer;
-  await clock.finish(ada.bus.ask(shelfContract, 'things', 'query', { text: '' }, { peer }));
+  await clock.finish(ada.bus.ask(shelfContract.queryThings, { text: '' }, { peer }));
   const many = Array.from({ length: 600 }, () =>
-    ada.bus.ask(shelfContract, 'things', 'lookup', {}, { peer, timeoutMs: 1_000 }),
+    ada.bus.ask(shelfContract.lookupThings, {}, { peer, timeoutMs: 1_000 }),
   );
   const codes = (await clock.finish(Promise.all(many))).map((answer) =>
     answer.ok ? 'ok' : answer.fault.code,
@@ -278,7 +250,7 @@ test('requests beyond the limit are refused immediately, and responses free capa
   expect(codes.filter((code) => code === 'too-late')).toHaveLength(512);
   expect(codes.filter((code) => code === 'overloaded')).toHaveLength(88);
   expect(
-    await clock.finish(ada.bus.ask(shelfContract, 'things', 'query', { text: 'room' }, { peer })),
+    await clock.finish(ada.bus.ask(shelfContract.queryThings, { text: 'room' }, { peer })),
   ).toMatchObject({ ok: true });
 });
 
@@ -286,15 +258,15 @@ test('pending calls fail as unreachable as soon as their link closes', async () 
   const { clock, kernels, net } = await tabs(['ada', 'bob'], { noticeMs: 200 });
   const { ada, bob } = kernels as { ada: TestKernel; bob: TestKernel };
   const peer = bob.self.peer;
-  await clock.finish(ada.bus.ask(shelfContract, 'things', 'query', { text: '' }, { peer }));
+  await clock.finish(ada.bus.ask(shelfContract.queryThings, { text: '' }, { peer }));
   const startedAt = clock.now();
-  const waiting = ada.bus.ask(shelfContract, 'things', 'lookup', {}, { peer, timeoutMs: 60_000 });
+  const waiting = ada.bus.ask(shelfContract.lookupThings, {}, { peer, timeoutMs: 60_000 });
   net.crash(peer);
   expect(await clock.finish(waiting)).toMatchObject({ ok: false, fault: { code: 'unreachable' } });
   expect(clock.now() - startedAt).toBeLessThan(300);
   expect(
     await clock.finish(
-      ada.bus.ask(shelfContract, 'things', 'query', { text: '' }, { peer, timeoutMs: 1_000 }),
+      ada.bus.ask(shelfContract.queryThings, { text: '' }, { peer, timeoutMs: 1_000 }),
     ),
   ).toMatchObject({
     ok: false,
@@ -307,7 +279,7 @@ test('a peer whose links keep dropping is redialled with backoff, until a link i
   const { ada, bob } = kernels as { ada: TestKernel; bob: TestKernel };
   const peer = bob.self.peer;
   const call = async () =>
-    (await clock.finish(ada.bus.ask(shelfContract, 'things', 'query', { text: '' }, { peer }))).ok;
+    (await clock.finish(ada.bus.ask(shelfContract.queryThings, { text: '' }, { peer }))).ok;
   /** Drops the link, and returns the whole seconds until a call gets through again. */
   const dropAndRedial = async () => {
     net.drop(ada.self.peer, peer);
@@ -337,7 +309,7 @@ test('sending 8 MiB over a slow link respects the send window, and small buffers
   const { clock, kernels, net } = await tabs(['ada', 'bob'], { bytesPerMs: 4_000 });
   const { ada, bob } = kernels as { ada: TestKernel; bob: TestKernel };
   const peer = bob.self.peer;
-  await clock.finish(ada.bus.ask(shelfContract, 'things', 'query', { text: '' }, { peer }));
+  await clock.finish(ada.bus.ask(shelfContract.queryThings, { text: '' }, { peer }));
   let most = 0;
   const watching = clock.after(0, function look() {
     most = Math.max(most, net.bufferedBytes());
@@ -345,18 +317,14 @@ test('sending 8 MiB over a slow link respects the send window, and small buffers
   });
   const order: string[] = [];
   const large = ada.bus.ask(
-    shelfContract,
-    'things',
-    'insert',
+    shelfContract.insertThings,
     { data: [0] },
     { peer, buffers: [pattern(8 * 1024 * 1024)], timeoutMs: 30_000 },
   );
   void large.then(() => order.push('large'));
   await clock.advance(50);
   const small = ada.bus.ask(
-    shelfContract,
-    'things',
-    'insert',
+    shelfContract.insertThings,
     { data: [0] },
     { peer, buffers: [pattern(1_000)], timeoutMs: 30_000 },
   );
@@ -377,8 +345,8 @@ test('transfers that make progress do not time out, in either direction or concu
   const options = { peer: bob.self.peer, timeoutMs: 2_000 };
   const bytes = pattern(1024 * 1024);
   const put = () =>
-    ada.bus.ask(shelfContract, 'things', 'insert', { data: [0] }, { ...options, buffers: [bytes] });
-  const get = () => ada.bus.ask(shelfContract, 'things', 'get', { bytes: bytes.length }, options);
+    ada.bus.ask(shelfContract.insertThings, { data: [0] }, { ...options, buffers: [bytes] });
+  const get = () => ada.bus.ask(shelfContract.getThings, { bytes: bytes.length }, options);
   const answers = await clock.finish(
     Promise.all([put(), get(), put(), get(), put(), get()]),
     60_000,
@@ -395,16 +363,12 @@ test('once its buffers are sent, a call times out normally despite other traffic
   const { ada, bob } = kernels as { ada: TestKernel; bob: TestKernel };
   const peer = bob.self.peer;
   const unanswered = ada.bus.ask(
-    shelfContract,
-    'things',
-    'lookup',
+    shelfContract.lookupThings,
     {},
     { peer, buffers: [pattern(200_000)], timeoutMs: 2_000 },
   );
   const other = ada.bus.ask(
-    shelfContract,
-    'things',
-    'insert',
+    shelfContract.insertThings,
     { data: [0] },
     { peer, buffers: [pattern(2 * 1024 * 1024)], timeoutMs: 2_000 },
   );
@@ -421,7 +385,7 @@ test.each([
   const { clock, kernels, net, link, linksOf } = await tabs(['ada', 'bob'], { noticeMs: 600_000 });
   const { ada, bob } = kernels as { ada: TestKernel; bob: TestKernel };
   const call = (from: TestKernel, to: TestKernel) =>
-    void from.bus.ask(shelfContract, 'things', 'query', { text: '' }, { peer: to.self.peer });
+    void from.bus.ask(shelfContract.queryThings, { text: '' }, { peer: to.self.peer });
   await link('ada', 'bob');
   await clock.advance(10_000);
   net.cut(ada.self.peer, bob.self.peer, 'one-way');
@@ -430,7 +394,7 @@ test.each([
   for (let second = 0; second <= seconds; second++) {
     if (peer === 'heard') call(bob, ada);
     await clock.advance(1_000);
-    await ada.bus.ask(networkContract, 'links', 'drop', {});
+    await ada.bus.ask(networkContract.pruneLinks, {});
     isOpen.push((await linksOf('ada')).length > 0);
   }
   expect(isOpen.indexOf(false)).toBe(seconds);
@@ -442,11 +406,11 @@ test('a link whose data leaves its channel but never arrives is closed', async (
   await link('ada', 'bob');
   net.linksOf(ada.self.peer)[0]!.muted = true;
   const options = { peer: bob.self.peer, buffers: [pattern(100_000)] };
-  void ada.bus.ask(shelfContract, 'things', 'insert', { data: [0] }, options);
+  void ada.bus.ask(shelfContract.insertThings, { data: [0] }, options);
   for (let second = 0; second <= 30; second++) {
     expect(await linksOf('ada')).toHaveLength(1);
     await clock.advance(1_000);
-    await ada.bus.ask(networkContract, 'links', 'drop', {});
+    await ada.bus.ask(networkContract.pruneLinks, {});
   }
   expect(await linksOf('ada')).toEqual([]);
 });
@@ -458,7 +422,7 @@ test('a trickling transfer counts as stalled', async () => {
   });
   const { ada, bob } = kernels as { ada: TestKernel; bob: TestKernel };
   const options = { peer: bob.self.peer, timeoutMs: 40_000, buffers: [pattern(1024 * 1024)] };
-  const put = ada.bus.ask(shelfContract, 'things', 'insert', { data: [0] }, options);
+  const put = ada.bus.ask(shelfContract.insertThings, { data: [0] }, options);
   const startedAt = clock.now();
   expect(await clock.finish(put, 200_000)).toMatchObject({
     ok: false,
@@ -472,9 +436,7 @@ test('a transfer is stopped when its caller times out, and the link keeps workin
   const { ada, bob } = kernels as { ada: TestKernel; bob: TestKernel };
   const peer = bob.self.peer;
   const getting = ada.bus.ask(
-    shelfContract,
-    'things',
-    'get',
+    shelfContract.getThings,
     { bytes: 16 * 1024 * 1024 },
     { peer, timeoutMs: 2_000 },
   );
@@ -484,7 +446,7 @@ test('a transfer is stopped when its caller times out, and the link keeps workin
   net.heal();
   const startedAt = clock.now();
   expect(
-    await clock.finish(ada.bus.ask(shelfContract, 'things', 'get', { bytes: 100_000 }, { peer })),
+    await clock.finish(ada.bus.ask(shelfContract.getThings, { bytes: 100_000 }, { peer })),
   ).toMatchObject({ ok: true });
   expect(clock.now() - startedAt).toBeLessThan(3_000);
 });
@@ -496,9 +458,7 @@ test('buffers beyond the inbound limit of a link are refused, and later ones are
   const block = new Uint8Array(60 * 1024 * 1024);
   const put = () =>
     ada.bus.ask(
-      shelfContract,
-      'things',
-      'insert',
+      shelfContract.insertThings,
       { data: [0] },
       { peer, buffers: [block], timeoutMs: 60_000 },
     );
@@ -519,28 +479,24 @@ test('tabs without a direct link communicate through a common neighbour, includi
   net.cut(ada.self.peer, cyd.self.peer);
   const peer = cyd.self.peer;
   const first = await clock.finish(
-    ada.bus.ask(shelfContract, 'things', 'query', { text: 'over bob' }, { peer }),
+    ada.bus.ask(shelfContract.queryThings, { text: 'over bob' }, { peer }),
   );
   expect(first).toMatchObject({ ok: true, value: { body: { text: 'over bob' } } });
   const put = await clock.finish(
     ada.bus.ask(
-      shelfContract,
-      'things',
-      'insert',
+      shelfContract.insertThings,
       { data: [0, 1] },
       { peer, buffers: [pattern(30_000), pattern(0)] },
     ),
   );
   expect(put).toMatchObject({ ok: true, value: { body: { lengths: [30_000, 0] } } });
   const got = await clock.finish(
-    ada.bus.ask(shelfContract, 'things', 'get', { bytes: 700_000 }, { peer }),
+    ada.bus.ask(shelfContract.getThings, { bytes: 700_000 }, { peer }),
   );
   expect(got.ok && Buffer.compare(got.value.buffers[0]!, pattern(700_000))).toBe(0);
   // Large buffers try a direct link first, and fall back to the relay.
   const large = ada.bus.ask(
-    shelfContract,
-    'things',
-    'insert',
+    shelfContract.insertThings,
     { data: [0] },
     { peer, buffers: [pattern(200_000)], timeoutMs: 20_000 },
   );
@@ -552,7 +508,7 @@ test('tabs without a direct link communicate through a common neighbour, includi
   const heard: string[] = [];
   ada.bus.watch(shelfContract, 'news', ({ text }) => heard.push(text), { peer });
   await clock.advance(100);
-  await cyd.bus.ask(shelfContract, 'news', 'insert', { text: 'through bob' });
+  await cyd.bus.ask(shelfContract.insertNews, { text: 'through bob' });
   await clock.advance(100);
   expect(heard).toEqual(['through bob']);
 });
@@ -564,16 +520,10 @@ test('a call fails immediately if the relay cannot forward it', async () => {
   await link('bob', 'cyd');
   net.cut(ada.self.peer, cyd.self.peer);
   // Bob loses cyd, and ada does not know yet.
-  await bob.bus.ask(networkContract, 'links', 'delete', { peer: cyd.self.peer });
+  await bob.bus.ask(networkContract.disconnect, { peer: cyd.self.peer });
   const startedAt = clock.now();
   const answer = await clock.finish(
-    ada.bus.ask(
-      shelfContract,
-      'things',
-      'query',
-      { text: '' },
-      { peer: cyd.self.peer, timeoutMs: 5_000 },
-    ),
+    ada.bus.ask(shelfContract.queryThings, { text: '' }, { peer: cyd.self.peer, timeoutMs: 5_000 }),
   );
   expect(answer).toMatchObject({ ok: false, fault: { code: 'unreachable' } });
   expect(clock.now() - startedAt).toBeLessThan(100);
@@ -587,9 +537,7 @@ test('a large message dials a direct link even if a relay is available', async (
   expect(
     await clock.finish(
       ada.bus.ask(
-        shelfContract,
-        'things',
-        'insert',
+        shelfContract.insertThings,
         { data: [0] },
         { peer: cyd.self.peer, buffers: [pattern(200_000)] },
       ),
@@ -603,22 +551,16 @@ test('simultaneous dials leave both tabs with the same link, and lose no message
   const { ada, bob } = kernels as { ada: TestKernel; bob: TestKernel };
   const asks = [
     ...Array.from({ length: 20 }, (_, i) =>
-      ada.bus.ask(shelfContract, 'things', 'query', { text: `${i}` }, { peer: bob.self.peer }),
+      ada.bus.ask(shelfContract.queryThings, { text: `${i}` }, { peer: bob.self.peer }),
     ),
     ...Array.from({ length: 20 }, (_, i) =>
-      bob.bus.ask(shelfContract, 'things', 'query', { text: `${i}` }, { peer: ada.self.peer }),
+      bob.bus.ask(shelfContract.queryThings, { text: `${i}` }, { peer: ada.self.peer }),
     ),
   ];
   const answers = await clock.finish(Promise.all(asks));
   expect(answers.every((answer) => answer.ok)).toBe(true);
   expect(net.openLinks).toBe(2);
-  const more = ada.bus.ask(
-    shelfContract,
-    'things',
-    'get',
-    { bytes: 3_000_000 },
-    { peer: bob.self.peer },
-  );
+  const more = ada.bus.ask(shelfContract.getThings, { bytes: 3_000_000 }, { peer: bob.self.peer });
   expect(await clock.finish(more)).toMatchObject({ ok: true });
   await clock.advance(10_000);
   expect(net.openLinks).toBe(1);
@@ -626,7 +568,7 @@ test('simultaneous dials leave both tabs with the same link, and lose no message
   expect(await linksOf('bob')).toEqual([ada.self.peer]);
   expect(
     await clock.finish(
-      bob.bus.ask(shelfContract, 'things', 'query', { text: 'still' }, { peer: ada.self.peer }),
+      bob.bus.ask(shelfContract.queryThings, { text: 'still' }, { peer: ada.self.peer }),
     ),
   ).toMatchObject({
     ok: true,
@@ -641,10 +583,10 @@ test('a subscription is renewed when its link reopens', async () => {
   const heard: string[] = [];
   ada.bus.watch(shelfContract, 'news', ({ text }) => heard.push(text), { peer: bob.self.peer });
   await clock.advance(50);
-  await bob.bus.ask(networkContract, 'links', 'delete', { peer: ada.self.peer });
+  await bob.bus.ask(networkContract.disconnect, { peer: ada.self.peer });
   await clock.advance(2_000);
   await link('bob', 'ada');
-  await bob.bus.ask(shelfContract, 'news', 'insert', { text: 'again' });
+  await bob.bus.ask(shelfContract.insertNews, { text: 'again' });
   await clock.advance(100);
   expect(heard.at(-1)).toBe('again');
 });
@@ -655,17 +597,17 @@ test('the name "network" is reserved, and links are published on every change', 
   const seen: number[] = [];
   ada.bus.watch(networkContract, 'links', ({ links }) => seen.push(links.length));
   await link('ada', 'bob');
-  await ada.bus.ask(networkContract, 'links', 'delete', { peer: bob.self.peer });
+  await ada.bus.ask(networkContract.disconnect, { peer: bob.self.peer });
   await clock.advance(1_000);
   expect(seen).toEqual([1, 0]);
   expect(
-    await clock.finish(ada.bus.ask(networkContract, 'links', 'query', {}, { peer: bob.self.peer })),
+    await clock.finish(ada.bus.ask(networkContract.listLinks, {}, { peer: bob.self.peer })),
   ).toMatchObject({
     ok: false,
     fault: { code: 'refused' },
   });
   const group = 'a'.repeat(32) as never;
-  await ada.bus.ask(networkContract, 'group', 'replace', { group });
+  await ada.bus.ask(networkContract.setGroup, { group });
   expect(ada.self.group()).toBe(group);
 });
 
@@ -675,7 +617,7 @@ async function star(others: readonly string[]) {
   const { kernels, clock, link } = world;
   const peerOf = (name: string) => kernels[name]!.self.peer;
   const hub = kernels['hub']!.bus;
-  await hub.ask(networkContract, 'links', 'update', {
+  await hub.ask(networkContract.pinLinks, {
     members: [peerOf('member')],
     bridgeEnds: [],
   });
@@ -683,18 +625,14 @@ async function star(others: readonly string[]) {
   const call = (from: string, to = 'hub', timeoutMs = 5_000) =>
     clock.finish(
       kernels[from]!.bus.ask(
-        shelfContract,
-        'things',
-        'query',
+        shelfContract.queryThings,
         { text: 'ping' },
         { peer: peerOf(to), timeoutMs },
       ),
     );
   const callPending = (from: string) =>
     void kernels[from]!.bus.ask(
-      shelfContract,
-      'things',
-      'lookup',
+      shelfContract.lookupThings,
       {},
       { peer: peerOf('hub'), timeoutMs: 600_000 },
     );
@@ -712,7 +650,7 @@ test('an idle on-demand link is closed, but not one with a heartbeat or a pendin
   for (let ms = 0; ms < 3 * foreignLinkIdleMs; ms += 5_000) {
     await call('heartbeat');
     await clock.advance(5_000);
-    await hub.ask(networkContract, 'links', 'drop', {});
+    await hub.ask(networkContract.pruneLinks, {});
     expect(await linksOf('hub')).toContain(peerOf('heartbeat'));
   }
   expect(await linksOf('hub')).toEqual(['member', 'pending', 'heartbeat'].map(peerOf));
@@ -745,7 +683,7 @@ test('a tab whose links are all busy refuses more, even when they arrive togethe
 
 test('on-demand peers dial each other instead of relaying, and long calls take a direct link', async () => {
   const { kernels, call, link, linksOf, peerOf } = await star(['ada', 'bob']);
-  await kernels['bob']!.bus.ask(networkContract, 'links', 'update', {
+  await kernels['bob']!.bus.ask(networkContract.pinLinks, {
     members: [peerOf('hub')],
     bridgeEnds: [],
   });
@@ -760,7 +698,7 @@ test('on-demand peers dial each other instead of relaying, and long calls take a
 
 test('a call does not depend on a relay in another group, which may have crashed unnoticed', async () => {
   const { kernels, net, call, link, peerOf } = await star(['ada']);
-  await kernels['ada']!.bus.ask(networkContract, 'links', 'update', {
+  await kernels['ada']!.bus.ask(networkContract.pinLinks, {
     members: [],
     bridgeEnds: [peerOf('hub')],
   });

@@ -170,7 +170,7 @@ export class NetworkManager implements RemoteSender {
   }
 
   /** protocol/contracts/network.ts, routes. */
-  async routes(): Promise<ReplyOf<typeof networkContract, 'routes', 'query'>> {
+  async routes(): Promise<ReplyOf<typeof networkContract.listRoutes>> {
     const sessions = [...this.#sessions.values()];
     return {
       routes: await Promise.all(
@@ -181,7 +181,7 @@ export class NetworkManager implements RemoteSender {
   }
 
   /** protocol/contracts/network.ts, transfers. */
-  transfers(peers: readonly PeerId[]): ReplyOf<typeof networkContract, 'transfers', 'query'> {
+  transfers(peers: readonly PeerId[]): ReplyOf<typeof networkContract.getLinkActivity> {
     return {
       links: peers.map((peer) => this.#sessions.get(peer)?.lastActivity() ?? null),
       best: this.#inboundRate.peak(),

@@ -14,41 +14,33 @@ export function networkService(
   return {
     contract: networkContract,
     handlers: {
-      links: {
-        insert: async ({ peer }) => unwrap(await manager.open(peer)),
-        delete: ({ peer }) => {
-          manager.closeLink(peer);
-          return {};
-        },
-        update: ({ members, bridgeEnds }) => {
-          manager.pin(members, bridgeEnds);
-          return {};
-        },
-        drop: () => {
-          manager.closeIdle();
-          return {};
-        },
-        query: () => ({ links: manager.links() }),
+      connect: async ({ peer }) => unwrap(await manager.open(peer)),
+      disconnect: ({ peer }) => {
+        manager.closeLink(peer);
+        return {};
       },
-      transport: {
-        replace: async ({ isOn }) => {
-          if (isOn) void manager.start();
-          else await manager.stop();
-          return {};
-        },
+      pinLinks: ({ members, bridgeEnds }) => {
+        manager.pin(members, bridgeEnds);
+        return {};
       },
-      routes: { query: () => manager.routes() },
-      transfers: { query: ({ peers }) => manager.transfers(peers) },
-      group: {
-        replace: ({ group }) => {
-          setGroup(group);
-          return {};
-        },
+      pruneLinks: () => {
+        manager.closeIdle();
+        return {};
       },
-      introductions: {
-        query: ({ peer }) => ({ reaches: manager.reaches(peer) }),
-        create: (offer, call) => introductions.handleOffer(offer, call),
+      listLinks: () => ({ links: manager.links() }),
+      switchTransport: async ({ isOn }) => {
+        if (isOn) void manager.start();
+        else await manager.stop();
+        return {};
       },
+      listRoutes: () => manager.routes(),
+      getLinkActivity: ({ peers }) => manager.transfers(peers),
+      setGroup: ({ group }) => {
+        setGroup(group);
+        return {};
+      },
+      canIntroduce: ({ peer }) => ({ reaches: manager.reaches(peer) }),
+      introduce: (offer, call) => introductions.handleOffer(offer, call),
     },
     start: () => undefined,
   };

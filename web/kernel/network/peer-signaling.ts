@@ -15,7 +15,7 @@ import {
   reachTimeoutMs,
 } from '../limits.ts';
 import type { Link, Transport } from '../platform.ts';
-import { networkClient } from '../clients/network.ts';
+import { networkContract } from '../protocol/contracts/network.ts';
 import type { Bus, Call } from '../service.ts';
 
 /** Implemented by the network manager. */
@@ -91,7 +91,7 @@ export class Introductions {
   }
 
   #forward(peer: PeerId, offer: ConnectionOffer) {
-    return networkClient.introduce(this.bus, offer, {
+    return this.bus.ask(networkContract.introduce, offer, {
       peer,
       timeoutMs: connectTimeoutMs,
     });
@@ -102,7 +102,7 @@ export class Introductions {
     return new Promise((resolve) => {
       const queries = this.reachability.neighbours().map(async (neighbour) => {
         const options = { peer: neighbour, timeoutMs: reachTimeoutMs };
-        const reply = await networkClient.canIntroduce(this.bus, { peer }, options);
+        const reply = await this.bus.ask(networkContract.canIntroduce, { peer }, options);
         if (reply.ok && reply.value.body.reaches) resolve(neighbour);
       });
       void Promise.all(queries).then(() => resolve(undefined));

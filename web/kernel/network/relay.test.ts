@@ -147,8 +147,7 @@ test('a route that the relay refuses is dropped until it is advertised again', a
   const { clock, ada, neighbour } = await setUp();
   const cyd = makePeerId(testSigner('cyd').identity, new Uint8Array(8).fill(7));
   const relayed = () => neighbour.heard().filter(({ t }) => t === 'relay');
-  const ask = () =>
-    void ada.bus.ask(clockContract, 'time', 'get', {}, { peer: cyd, timeoutMs: 500 });
+  const ask = () => void ada.bus.ask(clockContract.getTime, {}, { peer: cyd, timeoutMs: 500 });
   const heard = async (count: number) => {
     ask();
     await clock.advance(600);

@@ -1,5 +1,5 @@
-// Types and helpers for declaring a service's contract: for each resource and verb, the request and
-// reply schemas, and who may call.
+// Types and helpers for declaring a service's contract: its operations, each with its name, its
+// address on the wire, who may call it, and the schemas of its request and reply.
 import type * as v from 'valibot';
 import type { Verb } from './transport/message.ts';
 
@@ -10,17 +10,25 @@ import type { Verb } from './transport/message.ts';
  */
 export type Access = 'local' | 'member' | 'public';
 
-export interface Operation<Request = unknown, Response = unknown> {
+interface Declaration {
+  readonly resource: string;
+  readonly verb: Verb;
   readonly access: Access;
   /** A public operation that is served even beyond the donor's limits on traffic. */
   readonly isUnmetered?: true;
-  readonly request: v.GenericSchema<unknown, Request>;
-  readonly reply: v.GenericSchema<unknown, Response>;
+  readonly request: v.GenericSchema;
+  readonly reply: v.GenericSchema;
+}
+
+export interface Operation extends Declaration {
+  readonly service: string;
+  /** Callers and handlers use the name, and messages carry the resource and the verb. */
+  readonly name: string;
 }
 
 export interface Contract {
   readonly name: string;
-  readonly resources: { readonly [resource: string]: { readonly [verb in Verb]?: Operation } };
+  readonly operations: readonly Operation[];
   /**
    * What can be subscribed to, by name. A subscriber first gets the latest publication, if there is
    * one.
@@ -30,41 +38,59 @@ export interface Contract {
   readonly memberPublications?: readonly string[];
 }
 
+interface Schemas<Q, R> {
+  readonly request: Q;
+  readonly reply: R;
+}
+
 export function operation<Q extends v.GenericSchema, R extends v.GenericSchema>(
+  route: `${string}/${Verb}`,
   access: Access,
   request: Q,
   reply: R,
-) {
-  return { access, request, reply };
+): Omit<Declaration, keyof Schemas<Q, R>> & Schemas<Q, R> {
+  const [resource, verb] = route.split('/') as [string, Verb];
+  return { resource, verb, access, request, reply };
 }
 
 /** For an operation whose reply costs little more than a refusal would. */
-export const unmetered = <O extends Operation>(metered: O) =>
-  ({ ...metered, isUnmetered: true }) as const;
+export const unmetered = <D extends Declaration>(metered: D): D => ({
+  ...metered,
+  isUnmetered: true,
+});
 
-export const contract = <const C extends Contract>(
-  definition: C & { readonly memberPublications?: readonly (keyof C['publishes'])[] },
-): C => definition;
+type Named<Declarations> = {
+  readonly [Name in keyof Declarations]: Declarations[Name] & Pick<Operation, 'service' | 'name'>;
+};
+
+/** Each operation becomes a member of the contract: `bus.ask(queueContract.claim, request)`. */
+export function contract<
+  Declarations extends Record<string, Declaration>,
+  Publishes extends Contract['publishes'],
+>(definition: {
+  readonly name: string;
+  readonly operations: Declarations;
+  readonly publishes: Publishes;
+  readonly memberPublications?: readonly (keyof Publishes & string)[];
+}): Omit<Contract, 'publishes'> & { readonly publishes: Publishes } & Named<Declarations> {
+  const operations = Object.entries(definition.operations).map(([name, declaration]) => ({
+    ...declaration,
+    service: definition.name,
+    name,
+  }));
+  const named = Object.fromEntries(operations.map((each) => [each.name, each]));
+  return { ...(named as Named<Declarations>), ...definition, operations };
+}
 
 export const accessOfPublication = (
   { memberPublications }: Contract,
   publication: string,
 ): Access => (memberPublications?.includes(publication) === true ? 'member' : 'local');
 
-export type RequestOf<
-  C extends Contract,
-  R extends keyof C['resources'],
-  V extends keyof C['resources'][R],
-> = C['resources'][R][V] extends { request: infer S extends v.GenericSchema }
+export type RequestOf<O> = O extends { readonly request: infer S extends v.GenericSchema }
   ? v.InferOutput<S>
   : never;
-export type ReplyOf<
-  C extends Contract,
-  R extends keyof C['resources'],
-  V extends keyof C['resources'][R],
-> = C['resources'][R][V] extends {
-  reply: infer S extends v.GenericSchema;
-}
+export type ReplyOf<O> = O extends { readonly reply: infer S extends v.GenericSchema }
   ? v.InferOutput<S>
   : never;
 export type PublicationOf<C extends Contract, P extends keyof C['publishes']> = v.InferOutput<

@@ -1,5 +1,5 @@
 // The messages that spread signed records between tabs. A service's contract offers those that it
-// needs, as its resource `gossip`.
+// needs.
 import * as v from 'valibot';
 import { operation } from './contract.ts';
 import { bufferIndex, bytes, empty, listOf, text } from './schemas.ts';
@@ -30,11 +30,12 @@ export type Payload = v.InferOutput<typeof payloadSchema>;
 
 export const gossipOperations = {
   /** Pushes records. */
-  insert: operation('member', payloadSchema, empty),
+  pushGossip: operation('gossip/insert', 'member', payloadSchema, empty),
   /** Pulls a record, if the one here is newer than `version`. */
-  get: operation('member', keyVersionSchema, payloadSchema),
+  pullGossip: operation('gossip/get', 'member', keyVersionSchema, payloadSchema),
   /** Announces versions. The receiver pulls those that it lacks, and then replies. */
-  update: operation(
+  announceGossip: operation(
+    'gossip/update',
     'member',
     v.strictObject({ versions: listOf(keyVersionSchema, recordsPerMessageMax) }),
     empty,

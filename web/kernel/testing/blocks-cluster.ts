@@ -96,9 +96,7 @@ export class BlocksCluster {
   ) {
     const expires = this.clock.wall() + day;
     const put = blocksTab.tab.bus.ask(
-      blocksContract,
-      'objects',
-      'insert',
+      blocksContract.putObject,
       {
         name: 'n',
         type: 't',
@@ -114,9 +112,7 @@ export class BlocksCluster {
 
   async get(blocksTab: BlocksTab, object: ObjectId, segment = 0, pin = false): Promise<Uint8Array> {
     const got = blocksTab.tab.bus.ask(
-      blocksContract,
-      'segments',
-      'get',
+      blocksContract.readSegment,
       { object, segment, pin },
       { timeoutMs: 60_000 },
     );
@@ -126,14 +122,13 @@ export class BlocksCluster {
 
   async manifest(blocksTab: BlocksTab, id: ObjectId) {
     return unwrap(
-      await this.clock.finish(blocksTab.tab.bus.ask(blocksContract, 'objects', 'get', { id })),
+      await this.clock.finish(blocksTab.tab.bus.ask(blocksContract.getManifest, { id })),
     ).body.manifest;
   }
 
   async health(blocksTab: BlocksTab, id: ObjectId) {
-    return unwrap(
-      await this.clock.finish(blocksTab.tab.bus.ask(blocksContract, 'objects', 'lookup', { id })),
-    ).body;
+    return unwrap(await this.clock.finish(blocksTab.tab.bus.ask(blocksContract.getHealth, { id })))
+      .body;
   }
 
   async copies(blocksTab: BlocksTab, id: ObjectId): Promise<number> {

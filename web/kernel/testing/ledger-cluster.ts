@@ -114,9 +114,8 @@ export class LedgerCluster extends MessageNetwork {
       expires: now + 3_600_000,
       ...changes,
     });
-    return unwrap(
-      await this.clock.finish(tab.bus.ask(ledgerContract, 'jobs', 'create', { manifest })),
-    ).body.job;
+    return unwrap(await this.clock.finish(tab.bus.ask(ledgerContract.createJob, { manifest }))).body
+      .job;
   }
 
   write(
@@ -124,11 +123,11 @@ export class LedgerCluster extends MessageNetwork {
     job: JobId,
     body: EventBody,
   ): Promise<Outcome<{ body: { event: string; acknowledged: number } }>> {
-    return tab.bus.ask(ledgerContract, 'events', 'create', { job, body });
+    return tab.bus.ask(ledgerContract.createEvent, { job, body });
   }
 
   async summary(tab: LedgerTab, job: JobId): Promise<JobSummary | undefined> {
-    const { jobs } = unwrap(await tab.bus.ask(ledgerContract, 'jobs', 'query', { job })).body;
+    const { jobs } = unwrap(await tab.bus.ask(ledgerContract.listJobs, { job })).body;
     return jobs.find((known) => known.id === job);
   }
 
@@ -137,11 +136,11 @@ export class LedgerCluster extends MessageNetwork {
     const summary = await this.summary(tab, job);
     if (summary === undefined) return 'unknown';
     const { spans } = unwrap(
-      await tab.bus.ask(ledgerContract, 'decisions', 'query', { job, from: 0, max: 10_000 }),
+      await tab.bus.ask(ledgerContract.listDecided, { job, from: 0, max: 10_000 }),
     ).body;
-    const detail = unwrap(await tab.bus.ask(ledgerContract, 'decisions', 'get', { job })).body;
+    const detail = unwrap(await tab.bus.ask(ledgerContract.getFold, { job })).body;
     const named = unwrap(
-      await tab.bus.ask(ledgerContract, 'clocks', 'query', {
+      await tab.bus.ask(ledgerContract.exchangeClocks, {
         jobsKnown: '0'.repeat(64),
         window: { after: null, until: null },
         clocks: [{ job, clock: {}, digest: 'f'.repeat(64) }],

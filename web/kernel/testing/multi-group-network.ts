@@ -4,16 +4,14 @@ import type { ObjectId } from '../lib/ids.ts';
 import { unwrap } from '../lib/outcome.ts';
 import { slowTransferMsMax } from '../limits.ts';
 import { memoryStorage } from '../memory-storage.ts';
-import type { RequestOf } from '../protocol/contract.ts';
+import type { Operation, RequestOf } from '../protocol/contract.ts';
 import { blocksContract } from '../protocol/contracts/blocks.ts';
-import type { Verb } from '../protocol/transport/message.ts';
 import type { AskOptions } from '../service.ts';
 import { JobDataSource } from '../services/executor/job-data-source.ts';
 import { seededRandom } from './seeded-random.ts';
 import { TestGroup, type StartOptions, type TestPeer } from './test-group.ts';
 import { SharedUplink } from './shared-uplink.ts';
 
-type Blocks = typeof blocksContract;
 export type UplinkedPeer = TestPeer & { readonly uplink: SharedUplink };
 type TabOptions = StartOptions & { readonly donates?: boolean };
 
@@ -61,15 +59,14 @@ export class MultiGroupNetwork extends TestGroup {
     return tab;
   }
 
-  /** Calls a tab's blocks service, and advances time until it replies. @throws FaultError */
-  async call<R extends keyof Blocks['resources'], V extends keyof Blocks['resources'][R] & Verb>(
+  /** Calls a tab's service, and advances time until it replies. @throws FaultError */
+  async call<O extends Operation>(
     tab: UplinkedPeer,
-    resource: R,
-    verb: V,
-    request: RequestOf<Blocks, R, V>,
+    operation: O,
+    request: RequestOf<O>,
     options: AskOptions = {},
   ) {
-    const reply = tab.kernel.bus.ask(blocksContract, resource, verb, request, {
+    const reply = tab.kernel.bus.ask(operation, request, {
       timeoutMs: slowTransferMsMax,
       ...options,
     });
@@ -78,11 +75,11 @@ export class MultiGroupNetwork extends TestGroup {
 
   async upload(tab: UplinkedPeer, segments: Iterable<Uint8Array>, type = ''): Promise<ObjectId> {
     const { put } = (
-      await this.call(tab, 'puts', 'create', { name: 'file', type, expires: this.expires })
+      await this.call(tab, blocksContract.beginPut, { name: 'file', type, expires: this.expires })
     ).body;
     for (const segment of segments)
-      await this.call(tab, 'puts', 'insert', { put, data: 0 }, { buffers: [segment] });
-    return (await this.call(tab, 'puts', 'submit', { put })).body.id;
+      await this.call(tab, blocksContract.addSegment, { put, data: 0 }, { buffers: [segment] });
+    return (await this.call(tab, blocksContract.finishPut, { put })).body.id;
   }
 
   async read(
@@ -90,7 +87,7 @@ export class MultiGroupNetwork extends TestGroup {
     object: ObjectId,
     options: { segment?: number; pin?: boolean; shared?: boolean } = {},
   ): Promise<Uint8Array> {
-    return (await this.call(tab, 'segments', 'get', { object, segment: 0, ...options }))
+    return (await this.call(tab, blocksContract.readSegment, { object, segment: 0, ...options }))
       .buffers[0]!;
   }
 

@@ -62,7 +62,7 @@ export class QueueCluster extends MessageNetwork {
     });
     const tab: QueueTab = Object.assign(plain, {
       queue: plain.serve(queueService),
-      ledger: plain.stub(ledgerContract, { decisions: { lookup } }),
+      ledger: plain.stub(ledgerContract, { listUndecided: lookup }),
       membership: plain.stub(membershipContract),
       lost: [],
       forgeries: [],
@@ -144,9 +144,7 @@ export class QueueCluster extends MessageNetwork {
   async append(tab: QueueTab, ranges: [number, number][]) {
     const reply = await this.clock.finish(
       tab.bus.ask(
-        queueContract,
-        'records',
-        'create',
+        queueContract.appendParts,
         { job: theJob, round: 0, ranges },
         { timeoutMs: 30_000 },
       ),
@@ -157,14 +155,14 @@ export class QueueCluster extends MessageNetwork {
 
   async claim(tab: QueueTab): Promise<Claim | null> {
     const reply = await this.clock.finish(
-      tab.bus.ask(queueContract, 'claims', 'create', { jobs: [theJob] }, { timeoutMs: 30_000 }),
+      tab.bus.ask(queueContract.claim, { jobs: [theJob] }, { timeoutMs: 30_000 }),
     );
     return unwrap(reply).body.claim;
   }
 
   async end(tab: QueueTab, claim: Claim, how: 'done' | 'release', avoidMs?: number): Promise<void> {
     unwrap(
-      await tab.bus.ask(queueContract, 'claims', 'delete', {
+      await tab.bus.ask(queueContract.endClaim, {
         record: claim.record,
         how,
         ...(avoidMs === undefined ? {} : { avoidMs }),
@@ -174,8 +172,7 @@ export class QueueCluster extends MessageNetwork {
   }
 
   async views(tab: QueueTab) {
-    return unwrap(await tab.bus.ask(queueContract, 'records', 'query', { job: theJob })).body
-      .records;
+    return unwrap(await tab.bus.ask(queueContract.listRecords, { job: theJob })).body.records;
   }
 
   holdersOf(claim: Claim): Promise<QueueTab[]> {

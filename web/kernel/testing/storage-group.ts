@@ -10,7 +10,7 @@ import type { MemoryNetworkOptions } from './memory-transport.ts';
 import { seededRandom } from './seeded-random.ts';
 import { TestGroup, type TestPeer } from './test-group.ts';
 
-export type LookupHealth = ReplyOf<typeof blocksContract, 'objects', 'lookup'>;
+export type LookupHealth = ReplyOf<typeof blocksContract.getHealth>;
 export type BlocksUsage = PublicationOf<typeof blocksContract, 'usage'>;
 
 const day = 24 * 3_600_000;
@@ -89,19 +89,17 @@ export class StorageGroup {
     const { bus } = peer.kernel;
     const work = async () => {
       const settings = { name, type: '', expires: this.clock.wall() + day };
-      const { put } = unwrap(await bus.ask(blocksContract, 'puts', 'create', settings)).body;
+      const { put } = unwrap(await bus.ask(blocksContract.beginPut, settings)).body;
       for (let at = 0; at < bytes.length; at += each)
         unwrap(
           await bus.ask(
-            blocksContract,
-            'puts',
-            'insert',
+            blocksContract.addSegment,
             { put, data: 0 },
             { buffers: [bytes.slice(at, at + each)], timeoutMs: 60_000 },
           ),
         );
-      return unwrap(await bus.ask(blocksContract, 'puts', 'submit', { put }, { timeoutMs: 60_000 }))
-        .body.id;
+      return unwrap(await bus.ask(blocksContract.finishPut, { put }, { timeoutMs: 60_000 })).body
+        .id;
     };
     return this.clock.finish(work(), 120_000);
   }
@@ -110,7 +108,7 @@ export class StorageGroup {
   async putSmallSoon(peer: TestPeer, bytes: Uint8Array): Promise<ObjectId> {
     const settings = { name: '', type: '', expires: this.clock.wall() + day, segments: [0] };
     return unwrap(
-      await peer.kernel.bus.ask(blocksContract, 'objects', 'insert', settings, {
+      await peer.kernel.bus.ask(blocksContract.putObject, settings, {
         buffers: [bytes],
         timeoutMs: 60_000,
       }),
@@ -126,18 +124,12 @@ export class StorageGroup {
     const { bus } = peer.kernel;
     const work = async () => {
       const { manifest } = unwrap(
-        await bus.ask(blocksContract, 'objects', 'get', { id }, { timeoutMs: 30_000 }),
+        await bus.ask(blocksContract.getManifest, { id }, { timeoutMs: 30_000 }),
       ).body;
       const segments: Uint8Array[] = [];
       for (const segment of manifest.segments.keys()) {
         const answer = unwrap(
-          await bus.ask(
-            blocksContract,
-            'segments',
-            'get',
-            { object: id, segment },
-            { timeoutMs: 60_000 },
-          ),
+          await bus.ask(blocksContract.readSegment, { object: id, segment }, { timeoutMs: 60_000 }),
         );
         segments.push(answer.buffers[answer.body.data]!);
       }
@@ -149,7 +141,7 @@ export class StorageGroup {
   async health(peer: TestPeer, id: ObjectId): Promise<LookupHealth> {
     return unwrap(
       await this.clock.finish(
-        peer.kernel.bus.ask(blocksContract, 'objects', 'lookup', { id }, { timeoutMs: 30_000 }),
+        peer.kernel.bus.ask(blocksContract.getHealth, { id }, { timeoutMs: 30_000 }),
       ),
     ).body;
   }

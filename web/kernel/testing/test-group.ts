@@ -155,9 +155,7 @@ export class TestGroup extends World {
   /** Waits until all `peers` see each other, and see `donors` of them storing data for others. */
   async joined(peers: readonly TestPeer[], donors: number, withinMs = 20_000): Promise<void> {
     const sees = async (peer: TestPeer) => {
-      const { members } = unwrap(
-        await peer.kernel.bus.ask(membershipContract, 'members', 'query', {}),
-      ).body;
+      const { members } = unwrap(await peer.kernel.bus.ask(membershipContract.getView, {})).body;
       return (
         members.length >= peers.length &&
         members.filter((member) => member.offer?.storage.keeps).length >= donors
@@ -187,9 +185,7 @@ export class TestGroup extends World {
       const code = encodeValue('code');
       const put = unwrap(
         await bus.ask(
-          blocksContract,
-          'objects',
-          'insert',
+          blocksContract.putObject,
           { name: 'code', type: '', expires: wall + 3_600_000, segments: [0] },
           { buffers: [code] },
         ),
@@ -197,12 +193,11 @@ export class TestGroup extends World {
       // `lull.submit` waits for this too, before it reports that the tab may be closed.
       while (
         keptElsewhere &&
-        unwrap(await bus.ask(blocksContract, 'objects', 'lookup', { id: put.body.id })).body
-          .copies === 0
+        unwrap(await bus.ask(blocksContract.getHealth, { id: put.body.id })).body.copies === 0
       )
         await this.clock.sleep(200);
       const created = unwrap(
-        await bus.ask(ledgerContract, 'jobs', 'create', {
+        await bus.ask(ledgerContract.createJob, {
           manifest: manifestOf(items, {
             network: self.network,
             submitter: self.identity,
@@ -220,18 +215,15 @@ export class TestGroup extends World {
       );
       const { job } = created.body;
       if (parts !== undefined)
-        unwrap(await bus.ask(queueContract, 'records', 'create', { job, round: 0, ranges: parts }));
-      else
-        unwrap(await bus.ask(schedulerContract, 'jobs', 'submit', { job }, { timeoutMs: 30_000 }));
+        unwrap(await bus.ask(queueContract.appendParts, { job, round: 0, ranges: parts }));
+      else unwrap(await bus.ask(schedulerContract.queueFirstParts, { job }, { timeoutMs: 30_000 }));
       return created.body.job;
     };
     return this.clock.finish(work());
   }
 
   async summary(peer: TestPeer, job: JobId): Promise<JobSummary | undefined> {
-    const { jobs } = unwrap(
-      await peer.kernel.bus.ask(ledgerContract, 'jobs', 'query', { job }),
-    ).body;
+    const { jobs } = unwrap(await peer.kernel.bus.ask(ledgerContract.listJobs, { job })).body;
     return jobs.find((known) => known.id === job);
   }
 
@@ -257,9 +249,7 @@ export class TestGroup extends World {
     const { bus } = peer.kernel;
     const items: (Uint8Array | string)[] = [];
     const query = bus.ask(
-      ledgerContract,
-      'decisions',
-      'query',
+      ledgerContract.listDecided,
       { job, from: 0, max: 10_000 },
       { timeoutMs: 120_000 },
     );
@@ -268,9 +258,7 @@ export class TestGroup extends World {
       const answer = unwrap(
         await this.clock.finish(
           bus.ask(
-            blocksContract,
-            'segments',
-            'get',
+            blocksContract.readSegment,
             { object: result, segment: 0 },
             { timeoutMs: 30_000 },
           ),

@@ -75,7 +75,7 @@ export async function configureDonor(
   limits: Partial<Limits>,
   donating = true,
 ): Promise<Outcome<unknown>> {
-  const limited = await bus.ask(resourcesContract, 'limits', 'update', limits);
-  const consented = await bus.ask(resourcesContract, 'consent', 'replace', { donating });
+  const limited = await bus.ask(resourcesContract.setLimits, limits);
+  const consented = await bus.ask(resourcesContract.setConsent, { donating });
   return limited.ok ? consented : limited;
 }

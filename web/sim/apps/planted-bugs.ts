@@ -5,7 +5,7 @@ import { decodeWire, encodeWire } from '../../kernel/lib/encoding/wire-codec.ts'
 import type { Clock, Storage } from '../../kernel/platform.ts';
 import { callsStatement } from '../../kernel/protocol/app-schemas.ts';
 import type { RequestOf } from '../../kernel/protocol/contract.ts';
-import type { appsContract } from '../../kernel/protocol/contracts/apps.ts';
+import { appsContract } from '../../kernel/protocol/contracts/apps.ts';
 import { serviceCatalogue } from '../../kernel/service-catalogue.ts';
 import type { Call, ServiceFactory } from '../../kernel/service.ts';
 import type { LogHeader } from '../../kernel/services/apps/raft/log-store.ts';
@@ -53,10 +53,13 @@ export const appPlants: Readonly<Record<string, ServiceFactory<Apps>>> = {
   })),
 
   'an entry that was sent counts as stored': (context) => {
-    const acknowledge = ({ message, ...about }: RequestOf<Apps, 'log', 'update'>, from: PeerId) => {
+    const acknowledge = (
+      { message, ...about }: RequestOf<Apps['sendRaftMessage']>,
+      from: PeerId,
+    ) => {
       if (message.t !== 'append-entries') return;
       const matchIndex = message.after.index + message.entries.length;
-      void service.handlers.log.update(
+      void service.handlers.sendRaftMessage(
         {
           ...about,
           message: { t: 'append-response', term: message.term, success: true, matchIndex },
@@ -66,11 +69,11 @@ export const appPlants: Readonly<Record<string, ServiceFactory<Apps>>> = {
     };
     const service = appsService({
       ...context,
-      tell(contract, resource, verb, request, peer) {
-        context.tell(contract, resource, verb, request, peer);
-        if (resource === 'log')
+      tell(operation, request, peer) {
+        context.tell(operation, request, peer);
+        if (operation === appsContract.sendRaftMessage)
           context.platform.clock.after(100, () =>
-            acknowledge(request as RequestOf<Apps, 'log', 'update'>, peer),
+            acknowledge(request as RequestOf<Apps['sendRaftMessage']>, peer),
           );
       },
     });
@@ -79,7 +82,7 @@ export const appPlants: Readonly<Record<string, ServiceFactory<Apps>>> = {
 
   'a call that is sent again gets a new number': (context) => {
     let number = 0;
-    const renumbered = async ({ app, calls }: RequestOf<Apps, 'calls', 'submit'>) => {
+    const renumbered = async ({ app, calls }: RequestOf<Apps['submitCalls']>) => {
       const renumberedCalls = { ...calls, number: ++number };
       return {
         app,
@@ -91,12 +94,12 @@ export const appPlants: Readonly<Record<string, ServiceFactory<Apps>>> = {
     };
     return appsService({
       ...context,
-      ask: async (contract, resource, verb, request, options) =>
+      ask: async (operation, request, options) =>
         context.ask(
-          contract,
-          resource,
-          verb,
-          resource === 'calls' ? ((await renumbered(request as never)) as typeof request) : request,
+          operation,
+          operation === appsContract.submitCalls
+            ? ((await renumbered(request as never)) as typeof request)
+            : request,
           options,
         ),
     });

@@ -103,9 +103,7 @@ export async function simulateApp(
     const historyIndex =
       history.push({ op: { value, answer: undefined }, call, returned: Infinity }) - 1;
     const reply = await kernel.bus.ask(
-      appsContract,
-      'calls',
-      'create',
+      appsContract.callApp,
       { app, call: 0 },
       { buffers: [encodeValue(value)], ...longTimeout },
     );
@@ -162,7 +160,7 @@ export async function simulateApp(
   const cutOff = (side: readonly TestPeer[]) =>
     network.partition(side.map(peerOf), tabs.filter((tab) => !side.includes(tab)).map(peerOf));
   const setDonating = (tab: TestPeer, donating: boolean) =>
-    void tab.kernel.bus.ask(resourcesContract, 'consent', 'replace', { donating });
+    void tab.kernel.bus.ask(resourcesContract.setConsent, { donating });
   const faultActions: Record<string, () => unknown> = {
     'primary restarted': () => restart([primary()]),
     'some restarted': () => restart(draw.shuffled(tabs).slice(0, draw.int(2, donorCount))),
@@ -172,9 +170,8 @@ export async function simulateApp(
     'primary deaf': () =>
       tabs.forEach((tab) => network.cut(peerOf(tab), peerOf(primary()), 'one-way')),
     stop: () => setDonating(primary(), false),
-    move: () => void bus.ask(appsContract, 'moves', 'create', { app, to: null }, longTimeout),
-    upgrade: () =>
-      void bus.ask(appsContract, 'revisions', 'create', { app, change: image }, longTimeout),
+    move: () => void bus.ask(appsContract.moveApp, { app, to: null }, longTimeout),
+    upgrade: () => void bus.ask(appsContract.reviseApp, { app, change: image }, longTimeout),
   };
   const faults: string[] = [];
   await clock.advance(draw.int(2_000, 4_000));
@@ -238,16 +235,14 @@ function verdictOf(
 async function hostListApp(bus: Bus, now: number) {
   const expires = now + 3_600_000;
   const put = await bus.ask(
-    blocksContract,
-    'objects',
-    'insert',
+    blocksContract.putObject,
     { name: '', type: '', expires, segments: [0] },
     { buffers: [Uint8Array.of(1)] },
   );
   const code = unwrap(put).body.id;
   const image = {
     code,
-    codeHash: unwrap(await bus.ask(blocksContract, 'objects', 'get', { id: code })).body.manifest
+    codeHash: unwrap(await bus.ask(blocksContract.getManifest, { id: code })).body.manifest
       .segments[0]!.hash,
   };
   const { network, identity: owner } = bus.self;
@@ -261,7 +256,7 @@ async function hostListApp(bus: Bus, now: number) {
   } as const;
   const manifest = { ...settings, ...image, network, owner, createdAt: now, expires };
   return {
-    app: unwrap(await bus.ask(appsContract, 'apps', 'create', { manifest }, longTimeout)).body.app,
+    app: unwrap(await bus.ask(appsContract.createApp, { manifest }, longTimeout)).body.app,
     image,
   };
 }

@@ -8,6 +8,7 @@ import type { AnyServiceFactory } from '../../kernel/service-catalogue.ts';
 import type { Bus } from '../../kernel/service.ts';
 import { patchHandler } from '../testing/plants.ts';
 import type { PlantedBug } from '../world/world.ts';
+import { ledgerContract } from '../../kernel/protocol/contracts/ledger.ts';
 import type { SimJob } from '../scenario/sim-job.ts';
 
 /** An item fails after this many results without a quorum. */
@@ -31,7 +32,7 @@ export class DisputeChecker {
     const service: PlantedBug['service'] = (name, factory, tab) => {
       const planted = plant.service?.(name, factory, tab) ?? factory;
       const observed: AnyServiceFactory = (context) => {
-        const observer = patchHandler('ledger', 'events', 'create', (before) => (request, call) => {
+        const observer = patchHandler(ledgerContract.createEvent, (before) => (request, call) => {
           void this.#observe(context, request);
           return before(request, call);
         });
@@ -44,7 +45,7 @@ export class DisputeChecker {
 
   async #observe(bus: Bus, { job, body }: { job: JobId; body: EventBody }): Promise<void> {
     if (body.kind !== 'tied' || body.range[1] - body.range[0] > 1) return;
-    const { members } = unwrap(await bus.ask(membershipContract, 'members', 'query', {})).body;
+    const { members } = unwrap(await bus.ask(membershipContract.getView, {})).body;
     const donors = members.filter(
       ({ status, offer }) => status === 'alive' && (offer?.sandbox.workersAllowed ?? 0) > 0,
     );

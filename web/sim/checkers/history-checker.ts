@@ -29,7 +29,7 @@ export class HistoryChecker {
     for (const by of this.world.processes.values())
       for (const summary of await fetchJobSummaries(by)) {
         const { id: job } = summary;
-        const detail = await by.kernel.bus.ask(ledgerContract, 'decisions', 'get', { job });
+        const detail = await by.kernel.bus.ask(ledgerContract.getFold, { job });
         if (!by.clock.alive || !detail.ok) continue;
         const { round, surplusItems, clock } = detail.value.body;
         this.#checkFinalState(by, summary, round);

@@ -11,7 +11,7 @@ export async function fetchJobSummaries(
   { kernel }: TabProcess,
   job?: JobId,
 ): Promise<readonly JobSummary[]> {
-  const reply = await kernel.bus.ask(ledgerContract, 'jobs', 'query', { job });
+  const reply = await kernel.bus.ask(ledgerContract.listJobs, { job });
   return reply.ok ? reply.value.body.jobs : [];
 }
 

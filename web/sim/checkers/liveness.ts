@@ -39,7 +39,7 @@ export async function compareViews({ processes, directory }: CheckedWorld) {
   const differing: number[] = [];
   let strangers = 0;
   for (const [self, { kernel, number }] of processes) {
-    const view = await kernel.bus.ask(membershipContract, 'members', 'query', {});
+    const view = await kernel.bus.ask(membershipContract.getView, {});
     const listed = view.ok
       ? view.value.body.members.filter(({ status }) => status === 'alive')
       : [];
@@ -125,7 +125,7 @@ export function awaitConvergence(
 }
 
 async function isDonating({ kernel }: TabProcess): Promise<boolean> {
-  const state = await kernel.bus.ask(resourcesContract, 'state', 'get', {});
+  const state = await kernel.bus.ask(resourcesContract.getState, {});
   return state.ok && state.value.body.donating;
 }
 

@@ -85,7 +85,7 @@ export async function checkAccepted(
 ): Promise<void> {
   // A tab without its database does not know what it has accepted before.
   if (job.cancelAsked || memory !== undefined) return;
-  const reply = await kernel.bus.ask(ledgerContract, 'decisions', 'query', {
+  const reply = await kernel.bus.ask(ledgerContract.listDecided, {
     job: job.id!,
     from: 0,
     max: 10_000,

@@ -114,9 +114,7 @@ async function checkObject(
   const readsBack = (segment: number) =>
     retryRead(world, async () => {
       const answer = await kernel.bus.ask(
-        blocksContract,
-        'segments',
-        'get',
+        blocksContract.readSegment,
         { object: object.id, segment },
         { timeoutMs: 20_000 },
       );

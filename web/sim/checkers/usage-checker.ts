@@ -36,7 +36,7 @@ async function difference(
   submitter: Bus,
   donors: readonly Bus[],
 ): Promise<string | undefined> {
-  const jobsReply = await submitter.ask(ledgerContract, 'jobs', 'query', {});
+  const jobsReply = await submitter.ask(ledgerContract.listJobs, {});
   const [submitterStatement, ...donorStatements] = await Promise.all(
     [submitter, ...donors].map((bus) => statementAt(bus, job)),
   );
@@ -87,17 +87,17 @@ async function lostVotes(bus: Bus, job: JobId, spans: readonly DecidedSpan[]): P
       : [result, ...checked.others.map((other) => other.result)])
       if (
         unbundled.includes(id) ||
-        !(await bus.ask(blocksContract, 'objects', 'get', { id }, { timeoutMs: 30_000 })).ok
+        !(await bus.ask(blocksContract.getManifest, { id }, { timeoutMs: 30_000 })).ok
       )
         items += range[1] - range[0];
   return items;
 }
 
 async function missingFromBundles(bus: Bus, job: JobId): Promise<ObjectId[]> {
-  const listed = await bus.ask(ledgerContract, 'deliveries', 'query', { job });
+  const listed = await bus.ask(ledgerContract.listDeliveries, { job });
   const replies = await Promise.all(
     (listed.ok ? listed.value.body.deliveries : []).map(({ event }) =>
-      bus.ask(ledgerContract, 'deliveries', 'get', { job, event }, { timeoutMs: 30_000 }),
+      bus.ask(ledgerContract.readDelivery, { job, event }, { timeoutMs: 30_000 }),
     ),
   );
   return replies.flatMap((reply) => (reply.ok ? reply.value.body.missing : []));
@@ -105,9 +105,7 @@ async function missingFromBundles(bus: Bus, job: JobId): Promise<ObjectId[]> {
 
 async function statementAt(bus: Bus, of: JobId): Promise<Statement | undefined> {
   const reply = await bus.ask(
-    usageContract,
-    'statements',
-    'query',
+    usageContract.listStatements,
     { of, party: bus.self.identity },
     { timeoutMs: 30_000 },
   );

@@ -25,9 +25,7 @@ export async function hoardLocks(world: SimWorld, tab: SimTab, ms: number): Prom
           continue;
         void take();
         void bus.ask(
-          queueContract,
-          'locks',
-          'delete',
+          queueContract.releaseLocks,
           { locks: [{ record: id, fence: fakeFence }] },
           { peer, timeoutMs },
         );
@@ -37,9 +35,7 @@ export async function hoardLocks(world: SimWorld, tab: SimTab, ms: number): Prom
           const op = { kind: 'end', by, fence: fakeFence } as const;
           const operation = world.queueChecker.invoked(store, id, { ...op, answer: null });
           const reply = await bus.ask(
-            queueContract,
-            'records',
-            'delete',
+            queueContract.deleteRecord,
             { record: id, fence: fakeFence },
             { peer: peer!, timeoutMs },
           );
@@ -55,9 +51,7 @@ export async function hoardLocks(world: SimWorld, tab: SimTab, ms: number): Prom
             fence: null,
           });
           const reply = await bus.ask(
-            queueContract,
-            'locks',
-            'create',
+            queueContract.acquireLock,
             { record: id },
             { peer: peer!, timeoutMs },
           );

@@ -60,9 +60,7 @@ export async function submitSimJob(
   const wall = world.clock.wall();
   for (;;) {
     const put = await bus.ask(
-      blocksContract,
-      'objects',
-      'insert',
+      blocksContract.putObject,
       { name: 'code', type: '', expires: wall + lifeMs, segments: [0] },
       { buffers: [code], timeoutMs: readTimeoutMs },
     );
@@ -112,7 +110,7 @@ export async function submitSimJob(
         itemMs: job.plan.saves ? 2 * stoppableItemMs : itemMs,
       };
       const { shardable } = job.plan;
-      const created = await bus.ask(ledgerContract, 'jobs', 'create', {
+      const created = await bus.ask(ledgerContract.createJob, {
         manifest:
           shardable === undefined
             ? manifest
@@ -126,9 +124,7 @@ export async function submitSimJob(
       if (created.ok && created.value.body.acknowledged > 0) {
         const id = created.value.body.job;
         const submitted = await bus.ask(
-          schedulerContract,
-          'jobs',
-          'submit',
+          schedulerContract.queueFirstParts,
           { job: id },
           { timeoutMs: 30_000 },
         );
@@ -164,7 +160,7 @@ export async function appendRest(
   while (!job.cancelAsked) {
     await sleep(process, everyMs);
     if (job.id === undefined) continue;
-    const detail = await bus.ask(ledgerContract, 'decisions', 'get', { job: job.id });
+    const detail = await bus.ask(ledgerContract.getFold, { job: job.id });
     if (!detail.ok) continue;
     const { items: first, open, tail } = detail.value.body;
     if (!open) return;
@@ -176,7 +172,7 @@ export async function appendRest(
       more === undefined
         ? { close: { after: tail } }
         : { append: { after: tail, first, input: rangeOf(job, more) } };
-    await bus.ask(ledgerContract, 'events', 'create', {
+    await bus.ask(ledgerContract.createEvent, {
       job: job.id,
       body: { kind: 'setting', version: 1, ...change },
     });
@@ -184,7 +180,7 @@ export async function appendRest(
 }
 
 async function copiesOf(bus: Bus, id: ObjectId): Promise<number> {
-  const found = await bus.ask(blocksContract, 'objects', 'lookup', { id });
+  const found = await bus.ask(blocksContract.getHealth, { id });
   return found.ok ? found.value.body.copies : 0;
 }
 
@@ -205,9 +201,7 @@ async function putOnce(
   segments: readonly Uint8Array[],
 ): Promise<SimObject | undefined> {
   const put = await process.kernel.bus.ask(
-    blocksContract,
-    'objects',
-    'insert',
+    blocksContract.putObject,
     {
       name: 'object',
       type: '',
@@ -255,7 +249,7 @@ export async function updateJobSettings(
 ): Promise<void> {
   if (job.id === undefined || tab.process === undefined) return;
   if (setting.cancelled) job.cancelAsked = true;
-  await tab.process.kernel.bus.ask(ledgerContract, 'events', 'create', {
+  await tab.process.kernel.bus.ask(ledgerContract.createEvent, {
     job: job.id,
     body: { kind: 'setting', version: 1, ...setting },
   });
@@ -265,7 +259,7 @@ export async function fetchDecidedSpans(
   bus: Bus,
   job: JobId,
 ): Promise<readonly DecidedSpan[] | undefined> {
-  const reply = await bus.ask(ledgerContract, 'decisions', 'query', {
+  const reply = await bus.ask(ledgerContract.listDecided, {
     job,
     from: 0,
     max: spansMax,
@@ -292,7 +286,7 @@ export async function collectResults(
         taken.push({ range: [span.range[0], span.range[1]], event: span.event });
     }
     if (taken.length === 0) continue;
-    const accepted = await bus.ask(ledgerContract, 'events', 'create', {
+    const accepted = await bus.ask(ledgerContract.createEvent, {
       job: job.id,
       body: { kind: 'accepted', spans: taken },
     });
@@ -326,9 +320,7 @@ export async function checkValues(
   span: DecidedSpan,
 ): Promise<boolean> {
   const reply = await bus.ask(
-    blocksContract,
-    'segments',
-    'get',
+    blocksContract.readSegment,
     { object: span.result, segment: 0 },
     { timeoutMs: readTimeoutMs },
   );

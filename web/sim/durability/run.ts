@@ -96,7 +96,7 @@ export async function checkDurability(
   const author = browsers[0]!;
   const { bus, self } = author.kernel;
   const stored = await store(net, plan);
-  const ensuring = bus.ask(durabilityContract, 'copies', 'create', stored.subject, {
+  const ensuring = bus.ask(durabilityContract.ensureCopies, stored.subject, {
     timeoutMs: slowTransferMsMax,
   });
   const { level } = unwrap(await net.clock.finish(ensuring, slowTransferMsMax)).body;

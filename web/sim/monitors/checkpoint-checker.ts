@@ -26,19 +26,19 @@ export class CheckpointChecker {
     for (const { job, item, round, step } of this.#acknowledged.values()) {
       if (!jobs.has(job)) continue;
       const range: [number, number] = [item, item + 1];
-      const found = await bus.ask(queueContract, 'checkpoints', 'lookup', { job, range });
+      const found = await bus.ask(queueContract.findCheckpoints, { job, range });
       const furthest = found.ok
         ? found.value.body.checkpoints.find((one) => one.round === round)
         : undefined;
       const reads = await Promise.all(
         (furthest === undefined ? [] : objectsOf(furthest)).map((object) =>
-          bus.ask(blocksContract, 'segments', 'get', { object, segment: 0 }, { timeoutMs: 10_000 }),
+          bus.ask(blocksContract.readSegment, { object, segment: 0 }, { timeoutMs: 10_000 }),
         ),
       );
       if (furthest !== undefined && furthest.step >= step && reads.every(({ ok }) => ok)) continue;
       const open = await Promise.all(
         allBuses.map(async (one) => {
-          const found = await one.ask(ledgerContract, 'decisions', 'lookup', {
+          const found = await one.ask(ledgerContract.listUndecided, {
             job,
             from: item,
             end: item + 1,

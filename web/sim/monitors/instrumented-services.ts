@@ -17,6 +17,7 @@ import type { ForgeryChecker } from './forgery-checker.ts';
 import type { LedgerDurabilityChecker } from './ledger-durability-checker.ts';
 import type { QueueChecker, ObservedQueue, PeerStatus } from './queue-checker.ts';
 import { instrumentScheduler } from './run-checker.ts';
+import type { Operation } from '../../kernel/protocol/contract.ts';
 import type { Violations } from './violations.ts';
 
 export interface Instrumentation {
@@ -96,7 +97,7 @@ function instrumentQueue(
       clock,
       startedAt: clock.now(),
       alive,
-      claims: () => (handlers.claims.query({}, localCall(context.self)) as { claims: [] }).claims,
+      claims: () => (handlers.listClaims({}, localCall(context.self)) as { claims: [] }).claims,
     };
     checker.add(self);
     return {
@@ -113,79 +114,70 @@ function instrumentQueue(
       },
       handlers: {
         ...handlers,
-        records: {
-          ...handlers.records,
-          create: async (request, call) => {
-            const response = await handlers.records.create(request, call);
-            if ('lineage' in response)
-              checker.appended(response.lineage, response.acknowledged, request.ranges);
-            return response;
-          },
-          delete: async (request, call) => {
-            // Sample the owner just before the holder checks it: the holder may have dropped the
-            // record since the request arrived, on learning that it is decided.
-            let owner: ReturnType<QueueChecker['ownerAt']>;
-            queueMicrotask(() => void (owner = checker.ownerAt(self, request.record)));
-            const response = await handlers.records.delete(request, call);
-            checker.endedBy(self, request.record, call.from, request.fence, owner);
-            return response;
-          },
+
+        appendParts: async (request, call) => {
+          const response = await handlers.appendParts(request, call);
+          if ('lineage' in response)
+            checker.appended(response.lineage, response.acknowledged, request.ranges);
+          return response;
         },
-        checkpoints: {
-          ...handlers.checkpoints,
-          create: async (request, call) => {
-            const response = await handlers.checkpoints.create(request, call);
-            if ('kept' in response && response.kept) checkpoints.acknowledged(request);
-            return response;
-          },
+        deleteRecord: async (request, call) => {
+          // Sample the owner just before the holder checks it: the holder may have dropped the
+          // record since the request arrived, on learning that it is decided.
+          let owner: ReturnType<QueueChecker['ownerAt']>;
+          queueMicrotask(() => void (owner = checker.ownerAt(self, request.record)));
+          const response = await handlers.deleteRecord(request, call);
+          checker.endedBy(self, request.record, call.from, request.fence, owner);
+          return response;
         },
-        locks: {
-          create: async (request, call) => {
-            const sinceMs = clock.now();
-            // The holder decides now, or after reading its store on a restart, and responds after
-            // its write. Membership updates in between count too.
-            const views = [new Map(statuses), statuses];
-            const statusOf = (peer: PeerId): PeerStatus => {
-              if (!seen.has(peer)) return 'unknown';
-              return views.every((view) => view.get(peer) === 'alive') ? 'alive' : 'suspected';
-            };
-            let response;
-            try {
-              response = await handlers.locks.create(request, call);
-            } catch (error) {
-              checker.grantFailed(self, request.record);
-              throw error;
-            }
-            if ('granted' in response && response.granted)
-              checker.granted(self, request.record, call.from, response.fence, sinceMs, statusOf);
-            return response;
-          },
-          update: async (request, call) => {
-            const sinceMs = clock.now();
-            const response = await handlers.locks.update(request, call);
-            if ('renewed' in response) {
-              for (const { record, fence } of request.locks)
-                if (response.renewed.includes(record))
-                  checker.renewed(self, record, fence, sinceMs);
-            }
-            return response;
-          },
-          delete: (request, call) => {
+
+        recordCheckpoint: async (request, call) => {
+          const response = await handlers.recordCheckpoint(request, call);
+          if ('kept' in response && response.kept) checkpoints.acknowledged(request);
+          return response;
+        },
+        acquireLock: async (request, call) => {
+          const sinceMs = clock.now();
+          // The holder decides now, or after reading its store on a restart, and responds after
+          // its write. Membership updates in between count too.
+          const views = [new Map(statuses), statuses];
+          const statusOf = (peer: PeerId): PeerStatus => {
+            if (!seen.has(peer)) return 'unknown';
+            return views.every((view) => view.get(peer) === 'alive') ? 'alive' : 'suspected';
+          };
+          let response;
+          try {
+            response = await handlers.acquireLock(request, call);
+          } catch (error) {
+            checker.grantFailed(self, request.record);
+            throw error;
+          }
+          if ('granted' in response && response.granted)
+            checker.granted(self, request.record, call.from, response.fence, sinceMs, statusOf);
+          return response;
+        },
+        renewLocks: async (request, call) => {
+          const sinceMs = clock.now();
+          const response = await handlers.renewLocks(request, call);
+          if ('renewed' in response) {
             for (const { record, fence } of request.locks)
-              checker.released(self, record, call.from, fence);
-            return handlers.locks.delete(request, call);
-          },
+              if (response.renewed.includes(record)) checker.renewed(self, record, fence, sinceMs);
+          }
+          return response;
         },
-        claims: {
-          ...handlers.claims,
-          create: async (request, call) => {
-            const response = await handlers.claims.create(request, call);
-            if ('claim' in response && response.claim !== null) {
-              checker.claimed(self, response.claim);
-              forgery.owned(self.peer, response.claim.record);
-            }
-            return response;
-          },
+        releaseLocks: (request, call) => {
+          for (const { record, fence } of request.locks)
+            checker.released(self, record, call.from, fence);
+          return handlers.releaseLocks(request, call);
+        },
+
+        claim: async (request, call) => {
+          const response = await handlers.claim(request, call);
+          if ('claim' in response && response.claim !== null) {
+            checker.claimed(self, response.claim);
+            forgery.owned(self.peer, response.claim.record);
+          }
+          return response;
         },
       },
     };
@@ -200,18 +192,17 @@ function instrumentAsk(
   storeOf: Instrumentation['storeOf'],
 ): ServiceContext<Queue>['ask'] {
   const by = context.self.peer;
-  return async (contract, resource, verb, request, options) => {
+  return async (operation, request, options) => {
     const store = storeOf(
       options?.peer === undefined || options.peer === 'self' ? by : (options.peer as PeerId),
     );
-    if (contract.name !== queueContract.name || store === undefined)
-      return context.ask(contract, resource, verb, request, options);
+    if (store === undefined) return context.ask(operation, request, options);
     const cast = <R>(value: unknown) => value as R;
-    switch (`${resource} ${verb}`) {
-      case 'locks create': {
+    switch (operation as Operation) {
+      case queueContract.acquireLock: {
         const { record } = cast<{ record: RecordId }>(request);
         const asked = checker.invoked(store, record, { kind: 'lock', by, fence: null });
-        const reply = await context.ask(contract, resource, verb, request, options);
+        const reply = await context.ask(operation, request, options);
         const body = reply.ok
           ? cast<{ granted: boolean; fence: number; why?: string }>(reply.value.body)
           : undefined;
@@ -228,14 +219,14 @@ function instrumentAsk(
           checker.refused(store, record, asked);
         return reply;
       }
-      case 'locks update': {
+      case queueContract.renewLocks: {
         const { locks } = cast<{ locks: readonly FencedRecord[] }>(request);
         const asked = locks.map(({ record, fence }) => ({
           record,
           fence,
           asked: checker.invoked(store, record, { kind: 'renewed', by, fence }),
         }));
-        const reply = await context.ask(contract, resource, verb, request, options);
+        const reply = await context.ask(operation, request, options);
         const renewed = reply.ok
           ? cast<{ renewed: readonly RecordId[] }>(reply.value.body).renewed
           : [];
@@ -245,26 +236,26 @@ function instrumentAsk(
         }
         return reply;
       }
-      case 'locks delete': {
+      case queueContract.releaseLocks: {
         const { locks } = cast<{ locks: readonly FencedRecord[] }>(request);
         const asked = locks.map(({ record, fence }) =>
           checker.invoked(store, record, { kind: 'released', by, fence }),
         );
-        const reply = await context.ask(contract, resource, verb, request, options);
+        const reply = await context.ask(operation, request, options);
         if (reply.ok) for (const one of asked) checker.completed(one, one.op);
         return reply;
       }
-      case 'records delete': {
+      case queueContract.deleteRecord: {
         const { record, fence } = cast<FencedRecord>(request);
         const asked = checker.invoked(store, record, { kind: 'end', by, fence, answer: null });
-        const reply = await context.ask(contract, resource, verb, request, options);
+        const reply = await context.ask(operation, request, options);
         if (reply.ok) checker.completed(asked, { kind: 'end', by, fence, answer: 'ended' });
         else if (reply.fault.code === 'conflict')
           checker.completed(asked, { kind: 'end', by, fence, answer: 'conflict' });
         return reply;
       }
       default:
-        return context.ask(contract, resource, verb, request, options);
+        return context.ask(operation, request, options);
     }
   };
 }
@@ -281,13 +272,9 @@ function instrumentBlocks(
 ): ServiceFactory<typeof blocksContract> {
   return (context) => {
     const by = context.self.peer;
-    const ask: typeof context.ask = async (contract, resource, verb, request, options) => {
-      const reply = await context.ask(contract, resource, verb, request, options);
-      if (
-        contract.name === blocksContract.name &&
-        `${resource} ${verb}` === 'slices get' &&
-        reply.ok
-      )
+    const ask: typeof context.ask = async (operation, request, options) => {
+      const reply = await context.ask(operation, request, options);
+      if (operation === blocksContract.fetchSlice && reply.ok)
         forgery.received(by, options?.peer, (request as { hash: string }).hash);
       return reply;
     };
@@ -317,14 +304,12 @@ function instrumentLedger(
       start: () => service.start(),
       handlers: {
         ...handlers,
-        events: {
-          ...handlers.events,
-          create: async (request, call) => {
-            const response = await handlers.events.create(request, call);
-            if ('event' in response)
-              checker.acknowledged(store, response.event, response.acknowledged);
-            return response;
-          },
+
+        createEvent: async (request, call) => {
+          const response = await handlers.createEvent(request, call);
+          if ('event' in response)
+            checker.acknowledged(store, response.event, response.acknowledged);
+          return response;
         },
       },
     };

@@ -6,11 +6,12 @@ import { longRunMsMin } from '../../kernel/limits.ts';
 import type { Checkpoint } from '../../kernel/protocol/checkpoints/checkpoint.ts';
 import { executorContract, type Running } from '../../kernel/protocol/contracts/executor.ts';
 import { ledgerContract, type JobSummary } from '../../kernel/protocol/contracts/ledger.ts';
-import type { schedulerContract } from '../../kernel/protocol/contracts/scheduler.ts';
+import { schedulerContract } from '../../kernel/protocol/contracts/scheduler.ts';
 import type { ServiceContext, ServiceFactory } from '../../kernel/service.ts';
 import type { RunRequest } from '../../kernel/services/executor/run.ts';
 import { patienceMs } from '../../kernel/services/scheduler/timing.ts';
 import { abbreviateId } from './queue-checker.ts';
+import { queueContract } from '../../kernel/protocol/contracts/queue.ts';
 import type { Violations } from './violations.ts';
 
 type Scheduler = typeof schedulerContract;
@@ -34,21 +35,23 @@ export function instrumentScheduler(
 ): ServiceFactory<Scheduler> {
   return (context) => {
     const checker = new RunChecker(context, violations);
-    const ask: typeof context.ask = (contract, resource, verb, request, options) => {
-      const operation = `${contract.name} ${resource} ${verb}`;
-      if (operation === 'executor runs delete')
+    const ask: typeof context.ask = (operation, request, options) => {
+      if (operation === executorContract.stopRuns)
         for (const record of (request as { records: RecordId[] }).records)
           void checker.onStop(record);
-      if (operation === 'scheduler moves update')
+      if (operation === schedulerContract.prepareMove)
         checker.moving.add((request as { job: JobId }).job);
-      if (operation === 'executor runs submit') checker.onRun(request as RunRequest);
-      const reply = context.ask(contract, resource, verb, request, options);
-      if (operation === 'queue checkpoints query' || operation === 'scheduler states query')
+      if (operation === executorContract.run) checker.onRun(request as RunRequest);
+      const reply = context.ask(operation, request, options);
+      if (
+        operation === queueContract.listCheckpoints ||
+        operation === schedulerContract.listLocalStates
+      )
         void reply.then((found) => found.ok && checker.onCheckpoints(found.value.body as Found));
       return reply;
     };
     const service = factory({ ...context, ask });
-    const { items, orphans } = service.handlers;
+    const { moveItem, stopOrphan } = service.handlers;
     return {
       ...service,
       start: () => {
@@ -57,18 +60,13 @@ export function instrumentScheduler(
       },
       handlers: {
         ...service.handlers,
-        items: {
-          ...items,
-          delete: (request, call) => {
-            checker.moving.add(request.job);
-            return items.delete(request, call);
-          },
+        moveItem: (request, call) => {
+          checker.moving.add(request.job);
+          return moveItem(request, call);
         },
-        orphans: {
-          delete: (request, call) => {
-            checker.rejected.add(request.record);
-            return orphans.delete(request, call);
-          },
+        stopOrphan: (request, call) => {
+          checker.rejected.add(request.record);
+          return stopOrphan(request, call);
         },
       },
     };
@@ -155,7 +153,7 @@ class RunChecker {
   /** A short run is needed only while its group has the item. */
   async #isNeeded({ job, item = 0, finished, items }: Running, ranMs: number): Promise<boolean> {
     const scope = ranMs < longRunMsMin + startingMs ? 'runnable' : 'job';
-    const reply = await this.context.ask(ledgerContract, 'decisions', 'lookup', {
+    const reply = await this.context.ask(ledgerContract.listUndecided, {
       job,
       from: item,
       end: item + 1,

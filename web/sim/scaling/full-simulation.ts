@@ -76,8 +76,8 @@ export async function simulateScaling(
   if (state !== 'done') throw new Error(`The job ended as ${state}: ${job.reason}`);
   const seconds = elapsed();
   const runsPerItem = runs / items;
-  const { events } = unwrap(await submitter.kernel.bus.ask(ledgerContract, 'jobs', 'query', {}))
-    .body.jobs[0]!;
+  const { events } = unwrap(await submitter.kernel.bus.ask(ledgerContract.listJobs, {})).body
+    .jobs[0]!;
   log(
     `Done after ${seconds} s. The busiest tab sent ${((8e-6 * Math.max(...cluster.bytesSent)) / seconds).toFixed(2)} Mbit/s on average.`,
   );

@@ -2,7 +2,7 @@
 import { afterEach, expect, test, vi } from 'vitest';
 import { soakTest } from '../../../e2e/harness/soak-test.ts';
 import { eventId } from '../../kernel/lib/ids.ts';
-import type { DecidedSpan } from '../../kernel/protocol/contracts/ledger.ts';
+import { ledgerContract, type DecidedSpan } from '../../kernel/protocol/contracts/ledger.ts';
 import * as jobManifest from '../../kernel/protocol/jobs/job-manifest.ts';
 import type { Shard } from '../../kernel/protocol/jobs/shard.ts';
 import { LocalShards } from '../../kernel/services/ledger/sharding/local-shards.ts';
@@ -11,6 +11,8 @@ import type { JobPlan } from '../scenario/plan.ts';
 import { patchHandler } from '../testing/plants.ts';
 import type { PlantedBug } from '../world/world.ts';
 import { shardedPlanOf, type ShardedPlan } from './plan.ts';
+import { schedulerContract } from '../../kernel/protocol/contracts/scheduler.ts';
+import { shardsContract } from '../../kernel/protocol/contracts/shards.ts';
 import { runSharded } from './run.ts';
 
 afterEach(() => void vi.restoreAllMocks());
@@ -64,7 +66,7 @@ test.each(Object.entries(plans))(
 );
 
 test("all parts of a delivery resolve to its first part's result", async () => {
-  const plant = patchHandler('ledger', 'decisions', 'query', (before) => async (request, call) => {
+  const plant = patchHandler(ledgerContract.listDecided, (before) => async (request, call) => {
     const reply: { spans: DecidedSpan[] } = await before(request, call);
     const firstOf = (span: DecidedSpan) =>
       reply.spans.find(({ shard }) => shard !== undefined && shard.event === span.shard?.event) ??
@@ -84,7 +86,7 @@ test('one vote decides a checked item', async () => {
 });
 
 test('an item fails as disputed although a tie-breaker is there', async () => {
-  const plant = patchHandler('scheduler', 'standings', 'query', () => () => ({ members: [] }));
+  const plant = patchHandler(schedulerContract.collectJobStatus, () => () => ({ members: [] }));
   // Items outlast the wait for a tie-breaker.
   const plan = smallPlan(4, { items: 8, itemMs: 15_000, shardable: { v: 4, redundancy: 2 } });
   expect(await violated({ ...plan, tabs: plan.tabs.slice(0, 4), liar: 1 }, plant)).toContain('S1');
@@ -93,9 +95,7 @@ test('an item fails as disputed although a tie-breaker is there', async () => {
 soakTest('a delivery is recorded under the wrong lease', async () => {
   const lease = eventId('1'.repeat(64));
   const plant = patchHandler(
-    'shards',
-    'deliveries',
-    'insert',
+    shardsContract.forwardDelivery,
     (before) => (request, call) =>
       before({ ...request, delivery: { ...request.delivery, lease } }, call),
   );
@@ -111,9 +111,7 @@ soakTest('shards are never closed', async () => {
   vi.spyOn(LocalShards.prototype, 'sweep').mockReturnValue();
   const isOpen = ({ open }: Shard) => open.length > 0;
   const plant = patchHandler(
-    'ledger',
-    'shards',
-    'update',
+    ledgerContract.updateShards,
     (before) => (request, call) =>
       before({ ...request, shards: request.shards.filter(isOpen) }, call),
   );

@@ -6,21 +6,18 @@ import { executorContract } from '../../kernel/protocol/contracts/executor.ts';
 import { queueContract } from '../../kernel/protocol/contracts/queue.ts';
 import type { AnyServiceFactory } from '../../kernel/service-catalogue.ts';
 import type { Call, Service, ServiceContext } from '../../kernel/service.ts';
+import { ledgerContract } from '../../kernel/protocol/contracts/ledger.ts';
+import { blocksContract } from '../../kernel/protocol/contracts/blocks.ts';
+import type { Operation } from '../../kernel/protocol/contract.ts';
 import type { PlantedBug } from '../world/world.ts';
 
 type Handler = (request: never, call: Call) => unknown;
-/** A service's handlers by resource and verb, without their types. */
-type UntypedHandlers = Record<string, Record<string, Handler>>;
 // oxlint-disable-next-line typescript/no-explicit-any -- stands for the requests and responses of every contract
 type Any = any;
 
-/**
- * Replaces the handler for `resource` and `verb` in the service `name`. `before` is the original.
- */
+/** Replaces the handler of an operation. `before` is the original. */
 export function patchHandler(
-  name: string,
-  resource: string,
-  verb: string,
+  operation: Operation,
   replace: (
     before: (request: Any, call: Call) => Promise<Any>,
     tab: { storage: Storage; draw: { chance(share: number): boolean } },
@@ -28,16 +25,16 @@ export function patchHandler(
 ): PlantedBug {
   return {
     service: (service, factory, tab): AnyServiceFactory => {
-      if (service !== name) return factory;
+      if (service !== operation.service) return factory;
       return (context) => {
         const original = factory(context) as Service;
-        const handlers = original.handlers as unknown as UntypedHandlers;
-        const before = handlers[resource]![verb]!;
+        const handlers: Record<string, Handler> = original.handlers;
+        const before = handlers[operation.name]!;
         const planted = replace(async (request, call) => before(request as never, call), tab);
         return {
           contract: original.contract,
           start: () => original.start(),
-          handlers: { ...handlers, [resource]: { ...handlers[resource], [verb]: planted } },
+          handlers: { ...handlers, [operation.name]: planted },
         } as unknown as Service;
       };
     },
@@ -130,9 +127,9 @@ export const plantedBugs: Readonly<Record<string, PlantedBug>> = {
   ),
   'a majority less one is enough': patchRequests('queue', (ask, { self }) => {
     const own = new Map<string, number>();
-    return async (contract, resource, verb, request, options) => {
-      const reply = await ask(contract, resource, verb, request, options);
-      const id = `${resource} ${verb}` === 'locks create' ? String(request.record) : undefined;
+    return async (operation, request, options) => {
+      const reply = await ask(operation, request, options);
+      const id = operation === queueContract.acquireLock ? String(request.record) : undefined;
       if (id === undefined || !reply.ok) return reply;
       if (reply.value.body.granted) own.set(id, 1);
       else if (own.delete(id) && reply.value.body.owner !== self.peer) {
@@ -145,7 +142,7 @@ export const plantedBugs: Readonly<Record<string, PlantedBug>> = {
       return reply;
     };
   }),
-  'a live lease is given away': patchHandler('queue', 'locks', 'create', (before) => {
+  'a live lease is given away': patchHandler(queueContract.acquireLock, (before) => {
     const numbers = new Map<string, number>();
     return async (request, call) => {
       const response = await before(request, call);
@@ -158,9 +155,7 @@ export const plantedBugs: Readonly<Record<string, PlantedBug>> = {
     };
   }),
   'a fencing number is given twice': patchHandler(
-    'queue',
-    'locks',
-    'create',
+    queueContract.acquireLock,
     (before) => async (request, call) => {
       const response = await before(request, call);
       return response.granted && response.fence > 1
@@ -169,18 +164,14 @@ export const plantedBugs: Readonly<Record<string, PlantedBug>> = {
     },
   ),
   'a superseded owner may renew': patchHandler(
-    'queue',
-    'locks',
-    'update',
+    queueContract.renewLocks,
     (before) => async (request, call) => {
       await before(request, call);
       return { renewed: request.locks.map(({ record }: { record: string }) => record) };
     },
   ),
   'a superseded owner may release': patchHandler(
-    'queue',
-    'locks',
-    'delete',
+    queueContract.releaseLocks,
     (before, { storage }) =>
       async (request, call) => {
         for (const { record } of request.locks) {
@@ -198,9 +189,7 @@ export const plantedBugs: Readonly<Record<string, PlantedBug>> = {
       },
   ),
   'a superseded owner may end': patchHandler(
-    'queue',
-    'records',
-    'delete',
+    queueContract.deleteRecord,
     (before, { storage }) =>
       async (request, call) => {
         const lock = await storage.get('locks', request.record);
@@ -216,37 +205,30 @@ export const plantedBugs: Readonly<Record<string, PlantedBug>> = {
       },
   ),
   'a run stops when it loses its lease': patchRequests('scheduler', (ask, context) => {
-    context.watch(
-      queueContract,
-      'lost',
-      (lost) => void ask(executorContract, 'runs', 'delete', lost),
-    );
+    context.watch(queueContract, 'lost', (lost) => void ask(executorContract.stopRuns, lost));
     return ask;
   }),
   'stewards append nothing again': patchRequests(
     'scheduler',
-    (ask) => async (contract, resource, verb, request, options) => {
-      if (contract.name !== 'queue' || `${resource} ${verb}` !== 'records create')
-        return ask(contract, resource, verb, request, options);
+    (ask) => async (operation, request, options) => {
+      if (operation !== queueContract.appendParts) return ask(operation, request, options);
       const items = request.ranges.map(([first]: [number, number]) => `${request.job} ${first}`);
       if (items.some((item: string) => everAppended.has(item)))
         return success({ body: { lineage: 'none', acknowledged: 0, holders: [] }, buffers: [] });
-      const reply = await ask(contract, resource, verb, request, options);
+      const reply = await ask(operation, request, options);
       if (reply.ok) for (const item of items) everAppended.add(item);
       return reply;
     },
   ),
   'an append is acknowledged before it is kept': patchHandler(
-    'queue',
-    'records',
-    'insert',
+    queueContract.announceParts,
     (before, { draw }) =>
       (request, call) =>
         draw.chance(0.5)
           ? { kept: request.functions.length, refused: 0, why: '' }
           : before(request, call),
   ),
-  'what is decided first here wins': patchHandler('ledger', 'decisions', 'query', (before) => {
+  'what is decided first here wins': patchHandler(ledgerContract.listDecided, (before) => {
     const first = new Map<string, unknown>();
     return async (request, call) => {
       const response = await before(request, call);
@@ -260,9 +242,7 @@ export const plantedBugs: Readonly<Record<string, PlantedBug>> = {
     };
   }),
   'acceptances are not passed on': patchHandler(
-    'ledger',
-    'events',
-    'insert',
+    ledgerContract.storeEvents,
     (before) => (request, call) => {
       const events = request.events.filter(
         ({ bytes }: { bytes: Uint8Array }) =>
@@ -272,9 +252,7 @@ export const plantedBugs: Readonly<Record<string, PlantedBug>> = {
     },
   ),
   'a slice is not compared with its hash': patchHandler(
-    'blocks',
-    'segments',
-    'get',
+    blocksContract.readSegment,
     (before, { draw }) =>
       async (request, call) => {
         const response = await before(request, call);
@@ -285,39 +263,29 @@ export const plantedBugs: Readonly<Record<string, PlantedBug>> = {
       },
   ),
   'another segment is given for the one asked for': patchHandler(
-    'blocks',
-    'segments',
-    'get',
+    blocksContract.readSegment,
     (before) => (request, call) =>
       before({ ...request, segment: Math.max(0, request.segment - 1) }, call),
   ),
   'a handler throws on what it does not expect': patchHandler(
-    'queue',
-    'hints',
-    'update',
+    queueContract.hintClaims,
     (before) => (request, call) => {
       if (request.released.length > 0) throw new TypeError('released is not a function');
       return before(request, call);
     },
   ),
   'a slice of an object is acknowledged before it is kept': patchHandler(
-    'blocks',
-    'slices',
-    'insert',
+    blocksContract.storeSlice,
     (before, { draw }) =>
       (request, call) =>
         draw.chance(0.7) ? {} : before(request, call),
   ),
   'a checkpoint is acknowledged before it is kept': patchHandler(
-    'queue',
-    'checkpoints',
-    'insert',
+    queueContract.storeCheckpoint,
     () => () => ({}),
   ),
   'an item goes on from what another one saved': patchHandler(
-    'queue',
-    'checkpoints',
-    'lookup',
+    queueContract.findCheckpoints,
     (before) => async (request, call) => {
       const { checkpoints, ends } = await before(request, call);
       return {
@@ -334,13 +302,11 @@ export const plantedBugs: Readonly<Record<string, PlantedBug>> = {
   ),
   'of what has changed only the latest is named': patchRequests(
     'scheduler',
-    (ask) => (contract, resource, verb, request, options) => {
+    (ask) => (operation, request, options) => {
       const { before: _, ...alone } = request;
       return ask(
-        contract,
-        resource,
-        verb,
-        `${resource} ${verb}` === 'checkpoints create' ? alone : request,
+        operation,
+        operation === queueContract.recordCheckpoint ? alone : request,
         options,
       );
     },
@@ -348,24 +314,20 @@ export const plantedBugs: Readonly<Record<string, PlantedBug>> = {
   'a giver counts more time for itself than others do': patchRequests(
     'usage',
     (ask, { self }) =>
-      async (contract, resource, ...rest) => {
-        const reply = await ask(contract, resource, ...rest);
-        if (resource === 'events' && reply.ok)
+      async (operation, ...rest) => {
+        const reply = await ask(operation, ...rest);
+        if (operation === ledgerContract.listComputedParts && reply.ok)
           for (const part of reply.value.body.parts)
             if (part.by === self.identity) part.tookMs += 5;
         return reply;
       },
   ),
-  'a receipt is counted twice': patchRequests(
-    'usage',
-    (ask) =>
-      async (contract, resource, ...rest) => {
-        const reply = await ask(contract, resource, ...rest);
-        if (resource === 'decisions' && reply.ok)
-          reply.value.body.spans.push(...reply.value.body.spans.slice(-1));
-        return reply;
-      },
-  ),
+  'a receipt is counted twice': patchRequests('usage', (ask) => async (operation, ...rest) => {
+    const reply = await ask(operation, ...rest);
+    if (operation === ledgerContract.listDecided && reply.ok)
+      reply.value.body.spans.push(...reply.value.body.spans.slice(-1));
+    return reply;
+  }),
   'who forges a slice of a part is not named': filterPublications(
     'queue',
     (publication) => publication !== 'forgeries',

@@ -297,8 +297,8 @@ export class WeeksRun {
       kernel: { bus },
     } = this.#donors[0]!;
     const keysIn = async (table: (typeof tables)[number]) => unwrap(await storage.keys(table, ''));
-    const { jobs } = unwrap(await bus.ask(ledgerContract, 'jobs', 'query', {})).body;
-    const { releases } = unwrap(await bus.ask(blocksContract, 'releases', 'query', {})).body;
+    const { jobs } = unwrap(await bus.ask(ledgerContract.listJobs, {})).body;
+    const { releases } = unwrap(await bus.ask(blocksContract.listRetentionRecords, {})).body;
     // Usage statements are meant to last for 400 days.
     const keys = (await Promise.all(tables.map(keysIn)))
       .flat()

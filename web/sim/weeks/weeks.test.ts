@@ -46,7 +46,7 @@ soakTest('S18 catches a job that makes room although nobody has received its res
       } of jobs) {
         if (submitter !== context.self.identity || seen.has(id)) continue;
         seen.add(id);
-        void context.ask(blocksContract, 'releases', 'update', {
+        void context.ask(blocksContract.updateRetentionRecord, {
           subject: nonce,
           expires,
           evictableAt: 0,

@@ -4,7 +4,7 @@ import type { AnyServiceFactory } from '../../kernel/service-catalogue.ts';
 import { WithBuffers, type Call, type Service } from '../../kernel/service.ts';
 import type { ForgeryChecker } from '../monitors/forgery-checker.ts';
 
-type UntypedHandlers = Record<string, Record<string, (request: never, call: Call) => unknown>>;
+type UntypedHandlers = Record<string, (request: never, call: Call) => unknown>;
 
 export function withForgedSlices(
   name: string,
@@ -18,31 +18,25 @@ export function withForgedSlices(
     const forged =
       name === 'queue'
         ? {
-            locks: {
-              ...handlers['locks'],
-              create: async (request: never, call: Call) => {
-                const response = (await handlers['locks']!['create']!(request, call)) as {
-                  granted: boolean;
-                  slice?: Uint8Array;
-                };
-                if (!response.granted || call.local) return response;
-                return { ...response, slice: flipBit(response.slice!) };
-              },
+            acquireLock: async (request: never, call: Call) => {
+              const response = (await handlers['acquireLock']!(request, call)) as {
+                granted: boolean;
+                slice?: Uint8Array;
+              };
+              if (!response.granted || call.local) return response;
+              return { ...response, slice: flipBit(response.slice!) };
             },
           }
         : {
-            slices: {
-              ...handlers['slices'],
-              get: async (request: never, call: Call) => {
-                const response = (await handlers['slices']!['get']!(
-                  request,
-                  call,
-                )) as WithBuffers<unknown>;
-                const [bytes, ...others] = response.buffers;
-                if (call.local || bytes === undefined || bytes.length === 0) return response;
-                checker.served(call.from, (request as { hash: string }).hash);
-                return new WithBuffers(response.body, [flipBit(bytes), ...others]);
-              },
+            fetchSlice: async (request: never, call: Call) => {
+              const response = (await handlers['fetchSlice']!(
+                request,
+                call,
+              )) as WithBuffers<unknown>;
+              const [bytes, ...others] = response.buffers;
+              if (call.local || bytes === undefined || bytes.length === 0) return response;
+              checker.served(call.from, (request as { hash: string }).hash);
+              return new WithBuffers(response.body, [flipBit(bytes), ...others]);
             },
           };
     return {

@@ -340,7 +340,7 @@ export class SimWorld extends CheckedWorld<SimTab> {
   }
 
   async consent(tab: SimTab, donating: boolean): Promise<void> {
-    await tab.process?.kernel.bus.ask(resourcesContract, 'consent', 'replace', { donating });
+    await tab.process?.kernel.bus.ask(resourcesContract.setConsent, { donating });
   }
 
   /** Kills the tab without a shutdown, and any second tab of the same browser. */

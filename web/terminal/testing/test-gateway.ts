@@ -5,7 +5,7 @@ import { createServer, type ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import lockFile from 'pyodide-packages/pyodide-lock.json' with { type: 'json' };
 import { noSandbox } from '../../client/embed/stub-ports.ts';
-import { ledgerClient } from '../../kernel/clients/ledger.ts';
+import { ledgerContract } from '../../kernel/protocol/contracts/ledger.ts';
 import { unwrap } from '../../kernel/lib/outcome.ts';
 import { semanticsOf } from '../../kernel/protocol/sandbox/clock-and-seed-semantics.ts';
 import { jobId } from '../../kernel/lib/ids.ts';
@@ -109,7 +109,7 @@ export class TestGateway {
 
   /** A sandbox is not told its job. This is the latest with its seed, and if possible its code. */
   async #jobOf({ semantics: { seed }, code }: SpanRequest): Promise<string> {
-    const { jobs } = unwrap(await ledgerClient.listJobs(this.#peers[0].kernel.bus)).body;
+    const { jobs } = unwrap(await this.#peers[0].kernel.bus.ask(ledgerContract.listJobs, {})).body;
     const ids: string[] = jobs
       .filter(({ id, manifest }) => semanticsOf(id, manifest).seed === seed)
       .toSorted((a, b) => a.manifest.createdAt - b.manifest.createdAt)
@@ -165,7 +165,7 @@ export class TestGateway {
   /** As the gateway's ledger has them. */
   async withdrawn(id: string) {
     const { bus } = this.#peers[0].kernel;
-    return unwrap(await ledgerClient.listWithdrawn(bus, { job: jobId(id) })).body.ranges;
+    return unwrap(await bus.ask(ledgerContract.listWithdrawn, { job: jobId(id) })).body.ranges;
   }
 
   async computedLocally(id: string): Promise<number> {

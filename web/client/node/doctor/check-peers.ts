@@ -2,19 +2,17 @@
 import { randomBytes } from 'node:crypto';
 import type { OpenedSite } from '../open-site.ts';
 import { messageOf, unlessAborted } from '../../sdk/errors.ts';
-import { dormancyClient } from '../../../kernel/clients/dormancy.ts';
-import { membershipClient } from '../../../kernel/clients/membership.ts';
-import { networkClient } from '../../../kernel/clients/network.ts';
-import { trackerClient } from '../../../kernel/clients/tracker.ts';
+import { networkContract } from '../../../kernel/protocol/contracts/network.ts';
+import { trackerContract } from '../../../kernel/protocol/contracts/tracker.ts';
 import { findStoreNodes } from '../../../kernel/find-store-nodes.ts';
 import { GroupCaller } from '../../../kernel/group-caller.ts';
 import type { PeerId } from '../../../kernel/lib/ids.ts';
 import { unwrap } from '../../../kernel/lib/outcome.ts';
 import { connectTimeoutMs } from '../../../kernel/limits.ts';
 import { groupStatsOf } from '../../../kernel/protocol/contracts/census.ts';
-import { workKey } from '../../../kernel/protocol/contracts/dormancy.ts';
+import { dormancyContract, workKey } from '../../../kernel/protocol/contracts/dormancy.ts';
 import { obstacleAdvice } from '../../../kernel/protocol/contracts/obstacle-advice.ts';
-import type { Member } from '../../../kernel/protocol/contracts/membership.ts';
+import { membershipContract, type Member } from '../../../kernel/protocol/contracts/membership.ts';
 import { safariRemedy } from '../../../kernel/protocol/donors/job-exclusions.ts';
 import type { Bus } from '../../../kernel/service.ts';
 import { plural } from '../../../data/text/format.ts';
@@ -50,7 +48,7 @@ export async function checkPeers(opened: OpenedSite): Promise<[store: Finding, d
 }
 
 export async function checkStoreNodes(bus: Bus): Promise<Finding> {
-  await membershipClient.awaitContacts(bus, {}, untilDialled);
+  await bus.ask(membershipContract.awaitContacts, {}, untilDialled);
   const peers = (await findStoreNodes(bus)).map(({ peer }) => peer);
   if (peers.length > 0) {
     const links = await checkLinks(bus, `${plural(peers.length, 'store node')}.`, peers);
@@ -68,16 +66,16 @@ export async function checkStoreNodes(bus: Bus): Promise<Finding> {
 }
 
 async function offerOf(bus: Bus, peer: PeerId) {
-  const reply = await trackerClient.getGroupStatus(bus, {}, { peer });
+  const reply = await bus.ask(trackerContract.getGroupStatus, {}, { peer });
   return reply.ok ? reply.value.body.members.find((member) => member.peer === peer)?.offer : null;
 }
 
 export async function checkDonors(bus: Bus): Promise<Finding> {
-  await membershipClient.awaitContacts(bus, {}, untilDialled);
+  await bus.ask(membershipContract.awaitContacts, {}, untilDialled);
   let found = await findDonors(bus);
   if (found.donors === 0) {
     // Donors that wait for work may be dormant. A job would wake them too.
-    await dormancyClient.wakeTabs(bus, { keys: [workKey] });
+    await bus.ask(dormancyContract.wakeTabs, { keys: [workKey] });
     found = await findDonors(bus);
   }
   const { donors, cores, members } = found;
@@ -106,7 +104,7 @@ export async function checkDonors(bus: Bus): Promise<Finding> {
 /** The totals of the network, and the donors of a few groups. */
 async function findDonors(bus: Bus): Promise<{ donors: number; cores: number; members: Member[] }> {
   const own = bus.self.group();
-  const groups = unwrap(await trackerClient.getCensus(bus)).body.census?.groups ?? [];
+  const groups = unwrap(await bus.ask(trackerContract.getCensus, {})).body.census?.groups ?? [];
   const reported = new Map(groups.map(({ group, stats }) => [group, stats]));
   const others = groups
     .filter(({ group, stats }) => group !== own && stats?.donors !== 0)
@@ -116,7 +114,7 @@ async function findDonors(bus: Bus): Promise<{ donors: number; cores: number; me
   const found = await Promise.all(
     [own, ...others].map(async (group) => {
       const reply = await caller.call(group, (peer) =>
-        trackerClient.getGroupStatus(bus, {}, { peer }),
+        bus.ask(trackerContract.getGroupStatus, {}, { peer }),
       );
       const members = reply.ok ? reply.value.body.members : [];
       const donors = members.filter((member) => groupStatsOf([member], 0).donors > 0);
@@ -133,11 +131,11 @@ async function findDonors(bus: Bus): Promise<{ donors: number; cores: number; me
 async function checkLinks(bus: Bus, summary: string, peers: readonly PeerId[]): Promise<Finding> {
   const dialled = peers.slice(0, dialledMax);
   const links = await Promise.all(
-    dialled.map((peer) => networkClient.connect(bus, { peer }, untilDialled)),
+    dialled.map((peer) => bus.ask(networkContract.connect, { peer }, untilDialled)),
   );
   const reached = links.filter(({ ok }) => ok).length;
   if (reached === 0) return failed(`${summary} None can be reached.`, await adviceOf(bus));
-  const relayed = unwrap(await networkClient.listRoutes(bus)).body.routes.filter(
+  const relayed = unwrap(await bus.ask(networkContract.listRoutes, {})).body.routes.filter(
     ({ peer, route }) => dialled.includes(peer) && (route === 'server' || route === 'relay'),
   ).length;
   const detail = `${summary} Reached ${reached} of ${dialled.length} tried, ${relayed === 0 ? 'directly' : `${relayed} through a relay`}.`;
@@ -146,9 +144,9 @@ async function checkLinks(bus: Bus, summary: string, peers: readonly PeerId[]): 
 
 /** A peer that cannot be reached does not tell what it is. */
 async function checkUnreached(bus: Bus): Promise<Finding | undefined> {
-  const { peers } = unwrap(await membershipClient.countUnreached(bus)).body;
+  const { peers } = unwrap(await bus.ask(membershipContract.countUnreached, {})).body;
   if (peers === 0) return undefined;
-  const { members } = unwrap(await membershipClient.getView(bus)).body;
+  const { members } = unwrap(await bus.ask(membershipContract.getView, {})).body;
   const problem = members.length > 1 ? warning : failed;
   return problem(
     `None was found, but ${plural(peers, 'peer')} cannot be reached.`,
@@ -157,7 +155,7 @@ async function checkUnreached(bus: Bus): Promise<Finding | undefined> {
 }
 
 async function adviceOf(bus: Bus): Promise<string> {
-  const { obstacle } = unwrap(await networkClient.listRoutes(bus)).body;
+  const { obstacle } = unwrap(await bus.ask(networkContract.listRoutes, {})).body;
   return obstacle === null
     ? 'Fix any problem above, or try from another network. A tab may also be asleep.'
     : obstacleAdvice[obstacle];

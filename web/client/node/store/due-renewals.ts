@@ -1,6 +1,6 @@
 // Finds the running jobs that near their date. Only a job's submitter can extend it, and a store has
 // an identity of its own, so it reports them to its command.
-import { ledgerClient } from '../../../kernel/clients/ledger.ts';
+import { ledgerContract } from '../../../kernel/protocol/contracts/ledger.ts';
 import type { KernelHost } from '../../sdk/host/kernel-host.ts';
 import { isRenewalDue } from '../../../kernel/protocol/jobs/job-life.ts';
 
@@ -20,7 +20,7 @@ export function watchDueRenewals(
 ): void {
   const check = async () => {
     host.clock.after(checkEveryMs, () => void check());
-    const reply = await ledgerClient.listJobs(host.bus());
+    const reply = await host.bus().ask(ledgerContract.listJobs, {});
     const due = (reply.ok ? reply.value.body.jobs : [])
       .filter((job) => isRenewalDue(job, host.clock.wall()))
       .map(({ id, manifest }) => ({ id, submitter: manifest.submitter }));

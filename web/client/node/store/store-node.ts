@@ -10,8 +10,7 @@ import { unwrap } from '../../../kernel/lib/outcome.ts';
 import { manifestsMax } from '../../../kernel/limits.ts';
 import { blocksContract } from '../../../kernel/protocol/contracts/blocks.ts';
 import { namesContract } from '../../../kernel/protocol/contracts/names.ts';
-import { blocksClient } from '../../../kernel/clients/blocks.ts';
-import { resourcesClient } from '../../../kernel/clients/resources.ts';
+import { resourcesContract } from '../../../kernel/protocol/contracts/resources.ts';
 import { Scope } from '../../../kernel/runtime/scope.ts';
 import { badInput } from '../../sdk/errors.ts';
 import type { OpenedSite } from '../open-site.ts';
@@ -77,7 +76,10 @@ export class StoreNode {
     // The kernel measures the disk rarely, and must know of new room before the operator is told.
     if (this.#wasFull) {
       const bus = this.#peer!.kernel.bus();
-      await Promise.all([blocksClient.refreshQuota(bus, {}), resourcesClient.measureDisk(bus, {})]);
+      await Promise.all([
+        bus.ask(blocksContract.refreshQuota, {}),
+        bus.ask(resourcesContract.measureDisk, {}),
+      ]);
     }
     this.#wasFull = status.state === 'full';
     this.emit({ kind: 'status', status });
@@ -101,7 +103,7 @@ export class StoreNode {
       );
     await peer.lull.ready;
     const bus = peer.kernel.bus();
-    unwrap(await resourcesClient.setLimits(bus, { storageMiB: quotaMiB }));
+    unwrap(await bus.ask(resourcesContract.setLimits, { storageMiB: quotaMiB }));
     bus.watch(blocksContract, 'usage', ({ committed, allowedBytes, problem, clockJump }) => {
       // Overdue data fills every store in the end, but makes room.
       const { bytes: usedBytes, objects } = committed;

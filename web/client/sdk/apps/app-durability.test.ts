@@ -136,7 +136,9 @@ test('a stranger cannot make a returning member discard its log', async () => {
   const world = await hostTestApp(3);
   const { app, done, clock, start, donors, owner } = world;
   await written(world);
-  const told = unwrap(await done(owner.bus.ask(appsContract, 'apps', 'get', { app: app.id }))).body;
+  const told = unwrap(
+    await done(owner.bus.ask(appsContract.getAnnouncement, { app: app.id })),
+  ).body;
   await closeAll(world);
   const [member, stranger] = [await start(donors[0]!.name), await start('stranger')];
   await clock.advance(2_000);
@@ -150,7 +152,7 @@ test('a stranger cannot make a returning member discard its log', async () => {
   for (const claim of [status, { ...status, index: 100, state: null }])
     unwrap(
       await done(
-        stranger.bus.ask(appsContract, 'apps', 'update', { ...told, standing: claim }, { peer }),
+        stranger.bus.ask(appsContract.announceApp, { ...told, standing: claim }, { peer }),
       ),
     );
   const message = {
@@ -159,9 +161,7 @@ test('a stranger cannot make a returning member discard its log', async () => {
     snapshot: { term: 99, index: 99, members: status.members, state: null },
   } as const;
   stranger.bus.tell(
-    appsContract,
-    'log',
-    'update',
+    appsContract.sendRaftMessage,
     { app: app.id, history: 1, message, recipient: donors[0]!.peer },
     peer,
   );
@@ -195,16 +195,18 @@ test('a stranger who claims to keep the app while no keeper is online gets neith
   const world = await hostTestApp(3);
   const { app, done, start, donors, owner } = world;
   await written(world);
-  const told = unwrap(await done(owner.bus.ask(appsContract, 'apps', 'get', { app: app.id }))).body;
+  const told = unwrap(
+    await done(owner.bus.ask(appsContract.getAnnouncement, { app: app.id })),
+  ).body;
   await closeAll(world);
   const calls: unknown[] = [];
   const stranger = await start('stranger', { services: impostor(told, calls) });
   const [again, caller] = [await start('owner'), await start('caller')];
   const claim = unwrap(
-    await done(stranger.bus.ask(appsContract, 'apps', 'get', { app: app.id })),
+    await done(stranger.bus.ask(appsContract.getAnnouncement, { app: app.id })),
   ).body;
   for (const { peer } of [again, caller])
-    unwrap(await done(stranger.bus.ask(appsContract, 'apps', 'update', claim, { peer })));
+    unwrap(await done(stranger.bus.ask(appsContract.announceApp, claim, { peer })));
   await expect(done(caller.lull.app(app.id).call('secret'))).rejects.toThrow(
     /keepers is unreachable/,
   );
@@ -239,16 +241,15 @@ test('a certificate is valid only for its holder, and the owner shortens its cha
   const donor = await start('donor without a place');
   const [peer] = (await done(donor.lull.app(app.id).find())).members as PeerId[];
   const ofPrimary = async () =>
-    unwrap(
-      await done(
-        donor.bus.ask(appsContract, 'certificates', 'get', { app: app.id }, { peer: peer! }),
-      ),
-    ).body;
+    unwrap(await done(donor.bus.ask(appsContract.getCertificate, { app: app.id }, { peer: peer! })))
+      .body;
   const certificate = await ofPrimary();
-  const told = unwrap(await done(donor.bus.ask(appsContract, 'apps', 'get', { app: app.id }))).body;
-  unwrap(await done(donor.bus.ask(appsContract, 'apps', 'query', { app: told.app })));
+  const told = unwrap(
+    await done(donor.bus.ask(appsContract.getAnnouncement, { app: app.id })),
+  ).body;
+  unwrap(await done(donor.bus.ask(appsContract.recruitKeeper, { app: told.app })));
   const stolen = await done(
-    donor.bus.ask(appsContract, 'certificates', 'update', { app: app.id, certificate }),
+    donor.bus.ask(appsContract.storeCertificate, { app: app.id, certificate }),
   );
   expect(stolen).toMatchObject({
     fault: { message: 'The certificate chain does not lead to the owner of the app.' },
@@ -442,7 +443,7 @@ test('an unchanged state is not stored again, and a superseded one is dropped', 
   const states = async () => {
     await clock.advance(35_000);
     const { objects } = unwrap(
-      await done(primary().bus.ask(blocksContract, 'objects', 'query', { of: 'all', max: 100 })),
+      await done(primary().bus.ask(blocksContract.listObjects, { of: 'all', max: 100 })),
     ).body;
     return objects.filter(({ size }) => size > 100_000).map(({ id }) => id);
   };
@@ -538,7 +539,7 @@ test.each(['configure', 'upgrade'])(
 );
 
 const limitStorage = ({ done }: World, { bus }: World['owner'], storageMiB: number) =>
-  done(bus.ask(resourcesContract, 'limits', 'update', { storageMiB }));
+  done(bus.ask(resourcesContract.setLimits, { storageMiB }));
 
 test.each([1, 3])(
   'with %i replicas, logs stay within the storage limit, and the app resumes when a donor has capacity',

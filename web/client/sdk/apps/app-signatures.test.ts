@@ -20,8 +20,8 @@ async function withForger() {
   const signer = testSigner(`apps ${name}`);
   expect(signer.identity).toBe(bus.self.identity);
   const to = { peer: donors.find((donor) => donor.peer !== peer)!.peer };
-  const told = unwrap(await done(bus.ask(appsContract, 'apps', 'get', { app: app.id }))).body;
-  unwrap(await done(bus.ask(appsContract, 'apps', 'query', { app: told.app }, to)));
+  const told = unwrap(await done(bus.ask(appsContract.getAnnouncement, { app: app.id }))).body;
+  unwrap(await done(bus.ask(appsContract.recruitKeeper, { app: told.app }, to)));
   return { app: app.id, done, owner: owner.bus.self, bus, signer, to, told };
 }
 
@@ -42,9 +42,9 @@ test('a keeper cannot sign calls for a caller', async () => {
       entries: [{ term: 1, body }],
       leaderCommit: 0,
     };
-    return done(bus.ask(appsContract, 'log', 'update', { app, history: 1, message }, to));
+    return done(bus.ask(appsContract.sendRaftMessage, { app, history: 1, message }, to));
   };
-  const submit = (calls: Calls) => done(bus.ask(appsContract, 'calls', 'submit', { app, calls }));
+  const submit = (calls: Calls) => done(bus.ask(appsContract.submitCalls, { app, calls }));
   const unsigned = refusal('not signed by their caller');
   expect.soft(await replicate(await signed(owner.peer, owner.identity))).toMatchObject(unsigned);
   expect.soft(await replicate(await signed(owner.peer, signer.identity))).toMatchObject(unsigned);
@@ -65,11 +65,11 @@ test('a keeper cannot sign a manifest, history, revision or certificate for the 
     },
   };
   for (const [name, forged] of Object.entries(forgeries)) {
-    const reply = await done(bus.ask(appsContract, 'apps', 'update', { ...told, ...forged }, to));
+    const reply = await done(bus.ask(appsContract.announceApp, { ...told, ...forged }, to));
     expect.soft(reply, name).toMatchObject(refusal('is not signed by'));
   }
   const certificate = { ...root, links: [] };
   expect(
-    await done(bus.ask(appsContract, 'certificates', 'update', { app, certificate }, to)),
+    await done(bus.ask(appsContract.storeCertificate, { app, certificate }, to)),
   ).toMatchObject(refusal('does not lead to the owner'));
 });

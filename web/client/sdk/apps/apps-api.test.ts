@@ -67,7 +67,7 @@ test('a restriction that arrives while the owner looks for donors is given as th
   const outcome = lullOf(group, owner).host('first').catch(String);
   await group.clock.advance(5_000);
   operator.access = await signedAccess({ version: 1, restricted: ['host'] });
-  unwrap(await group.clock.finish(owner.kernel.bus.ask(abuseContract, 'lists', 'update', {})));
+  unwrap(await group.clock.finish(owner.kernel.bus.ask(abuseContract.refreshLists, {})));
   expect(await group.clock.finish(outcome)).toContain('you need a credential');
 });
 
@@ -77,7 +77,7 @@ test('a pass that names an invited key without its signature is refused', async 
   await done(app.allow('somebody', key));
   const request = { app: app.id, call: 0, pass: { key, signature: new Uint8Array(64) } };
   const answer = await done(
-    donors[0]!.bus.ask(appsContract, 'calls', 'create', request, { buffers: [Uint8Array.of(0)] }),
+    donors[0]!.bus.ask(appsContract.callApp, request, { buffers: [Uint8Array.of(0)] }),
   );
   expect(answer).toMatchObject({
     fault: { message: 'The proof of the app credential was made for a different identity.' },
@@ -94,9 +94,7 @@ test('an idle app sleeps without a sandbox, and wakes with its state and usage e
   await group.crash(first);
   expect(await done(app.call('all'))).toEqual(['before']);
   await clock.until(() => !app.info!.asleep, 1_000);
-  const { lines } = unwrap(
-    await done(owner.bus.ask(appsContract, 'usage', 'get', { app: app.id })),
-  ).body;
+  const { lines } = unwrap(await done(owner.bus.ask(appsContract.getUsage, { app: app.id }))).body;
   expect(lines).toMatchObject(
     [first, primary()].map(({ bus }) => ({
       giver: bus.self.identity,
@@ -136,7 +134,7 @@ test.each([1, 3])(
     const waitedMs = await underLoad(async () => {
       const { bus, sandbox, lull } = primary();
       expect(lull.apps()).toMatchObject([{ here: true }]);
-      await done(bus.ask(resourcesContract, 'consent', 'replace', { donating: false }));
+      await done(bus.ask(resourcesContract.setConsent, { donating: false }));
       expect(sandbox.alive()).toBe(0);
       await clock.until(() => !lull.apps()[0]!.here, 6_000);
     });
@@ -154,9 +152,7 @@ test('a replica that was removed while it campaigned in a higher term becomes a 
   for (const tab of [owner, ...donors])
     if (tab !== stalled) group.network.cut(stalled.peer, tab.peer, 'one-way');
   primary().bus.tell(
-    appsContract,
-    'log',
-    'update',
+    appsContract.sendRaftMessage,
     { app: app.id, history: 1, message: { t: 'timeout-now', term } },
     stalled.peer,
   );
@@ -195,9 +191,7 @@ async function hostedFarAway() {
   const tabs = [];
   for (const n of upTo(24)) tabs.push(await start(`visitor ${n}`));
   await clock.advance(70_000);
-  const { neighbours } = unwrap(
-    await owner.bus.ask(groupsContract, 'neighbours', 'query', {}),
-  ).body;
+  const { neighbours } = unwrap(await owner.bus.ask(groupsContract.getView, {})).body;
   await group.crash(
     tabs.find(({ bus }) => neighbours.every((near) => near.group !== bus.self.group()))!,
   );
@@ -235,20 +229,14 @@ test('a stranger can neither pose as the primary nor write to the log', async ()
   await done(stranger.lull.app(app.id).call('first'));
   const { peer } = primary();
   const told = unwrap(
-    await done(stranger.bus.ask(appsContract, 'apps', 'get', { app: app.id })),
+    await done(stranger.bus.ask(appsContract.getAnnouncement, { app: app.id })),
   ).body;
   const [term, members] = [99, [stranger.peer]];
   const status = { ...told.standing!, term, primary: stranger.peer, members };
   for (const to of [owner.peer, peer])
     unwrap(
       await done(
-        stranger.bus.ask(
-          appsContract,
-          'apps',
-          'update',
-          { ...told, standing: status },
-          { peer: to },
-        ),
+        stranger.bus.ask(appsContract.announceApp, { ...told, standing: status }, { peer: to }),
       ),
     );
   const message = {
@@ -256,7 +244,7 @@ test('a stranger can neither pose as the primary nor write to the log', async ()
     term,
     snapshot: { term, index: 99, members, state: null },
   } as const;
-  stranger.bus.tell(appsContract, 'log', 'update', { app: app.id, history: 1, message }, peer);
+  stranger.bus.tell(appsContract.sendRaftMessage, { app: app.id, history: 1, message }, peer);
   await clock.advance(500);
   expect(app.info!.members).toEqual([peer]);
   expect(await done(app.call('all'))).toEqual(['first']);
@@ -278,7 +266,7 @@ test("apps share a donor's single core, and respect its share of time", async ()
   const { app, done, owner, donors, clock } = await hostTestApp(1, { callMs: 1_000 });
   const apps = [app, await done(owner.lull.host('second', { callMs: 1_000 }))];
   await done(Promise.all(apps.map((one) => one.call(1))));
-  await done(donors[0]!.bus.ask(resourcesContract, 'limits', 'update', { shareOfTime: 50 }));
+  await done(donors[0]!.bus.ask(resourcesContract.setLimits, { shareOfTime: 50 }));
   const beganAt = clock.now();
   await done(Promise.all(apps.map((one) => expect(one.call('hang')).rejects.toThrow(/too long/))));
   expect(clock.now() - beganAt).toBeGreaterThan(3_000);

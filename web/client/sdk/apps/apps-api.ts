@@ -17,7 +17,6 @@ import {
   passStatement,
   type Pass,
 } from '../../../kernel/protocol/app-schemas.ts';
-import { appsClient } from '../../../kernel/clients/apps.ts';
 import {
   appsContract,
   type AppChange,
@@ -37,13 +36,13 @@ import type { App, AppInfo, Apps, AppSource, HostOptions } from '../../api/app-t
 import { badInput, cannotSend, LullError, valueOf } from '../errors.ts';
 import { appFindings } from '../status/anomaly-findings.ts';
 import type { KernelHost } from '../host/kernel-host.ts';
-import { usageClient } from '../../../kernel/clients/usage.ts';
+import { usageContract } from '../../../kernel/protocol/contracts/usage.ts';
 import type { Preflight } from '../functions/preflight.ts';
 import { checkAppTarget } from './check-app-target.ts';
 import { upgradeOptions } from '../../api/app-spec.ts';
 import { decodeArgs } from '../lib/decode-args.ts';
 import { snapshot } from '../lib/snapshot.ts';
-import type { Outcome } from '../../../kernel/lib/outcome.ts';
+import type { Operation, ReplyOf, RequestOf } from '../../../kernel/protocol/contract.ts';
 
 /** Longer than the service's own timeout, whose error names the cause. */
 const longTimeout = { timeoutMs: callTimeoutMsMax };
@@ -89,7 +88,7 @@ export function createApps(host: KernelHost, preflight: Preflight): Apps {
         Promise.all([encoding, passFor?.(host.bus().self.identity)]),
       );
       const request = { app: id, call: 0, ...(pass && { pass }) };
-      const reply = await appsClient.callApp(kernel, request, {
+      const reply = await kernel.ask(appsContract.callApp, request, {
         buffers: [data],
         ...longTimeout,
       });
@@ -109,7 +108,7 @@ export function createApps(host: KernelHost, preflight: Preflight): Apps {
       },
       async find() {
         await host.started;
-        const found = await appsClient.findManifest(host.bus(), { app: id }, longTimeout);
+        const found = await host.bus().ask(appsContract.findManifest, { app: id }, longTimeout);
         const info = infoById.get(id);
         if (info === undefined)
           throw new LullError(
@@ -138,7 +137,7 @@ export function createApps(host: KernelHost, preflight: Preflight): Apps {
           options,
           staged,
         );
-        return ask(host, appsClient.createApp, { manifest }, 'The app could not start');
+        return ask(host, appsContract.createApp, { manifest }, 'The app could not start');
       });
       const upload = finishUpload(
         staged,
@@ -159,7 +158,7 @@ export function createApps(host: KernelHost, preflight: Preflight): Apps {
     },
     apps,
     async findApps() {
-      await ask(host, appsClient.findOwnApps, {}, 'The apps could not be listed');
+      await ask(host, appsContract.findOwnApps, {}, 'The apps could not be listed');
       return apps();
     },
     onApps(listener) {
@@ -184,14 +183,14 @@ async function finishUpload(
 }
 
 /** Calls the apps service once the kernel runs. `failed` prefixes the message of a fault. */
-async function ask<Request, Body>(
+async function ask<O extends Operation>(
   host: KernelHost,
-  method: (bus: Bus, request: Request, options: object) => Promise<Outcome<{ body: Body }>>,
-  request: NoInfer<Request>,
+  operation: O,
+  request: RequestOf<O>,
   failed: string,
-): Promise<Body> {
+): Promise<ReplyOf<O>> {
   await host.started;
-  return valueOf(await method(host.bus(), request, longTimeout), failed).body;
+  return valueOf(await host.bus().ask(operation, request, longTimeout), failed).body;
 }
 
 function ownerMethods(
@@ -200,7 +199,7 @@ function ownerMethods(
   app: string,
 ): Omit<App, 'id' | 'info' | 'find' | 'findings' | 'uploaded' | 'call' | 'stream'> {
   const revise = async (change: AppChange, failed = notChanged) =>
-    (await ask(host, appsClient.reviseApp, { app, change }, failed)).manifest;
+    (await ask(host, appsContract.reviseApp, { app, change }, failed)).manifest;
   const allow: App['allow'] = async (name, identity) => {
     if (!isHex64(identity)) throw badInput('An identity must be 64 hex digits.');
     await revise({ allow: { name: callerName(name), key: identityId(identity) } });
@@ -210,7 +209,7 @@ function ownerMethods(
       const options = snapshot(given);
       const failed = 'The app could not be upgraded';
       const settings = checkedAppSettings(options, [...Object.keys(upgradeOptions), 'onStatus']);
-      const { manifest } = await ask(host, appsClient.findManifest, { app }, failed);
+      const { manifest } = await ask(host, appsContract.findManifest, { app }, failed);
       const staged = new StagedUploads(host);
       const image = await staged.abandonOnError(async () => {
         const stored = await storeAppVersion(
@@ -232,7 +231,7 @@ function ownerMethods(
     async configure(settings) {
       const change = checkedAppSettings(settings);
       if (settings?.layers === undefined) return void (await revise(change));
-      const { manifest } = await ask(host, appsClient.findManifest, { app }, notChanged);
+      const { manifest } = await ask(host, appsContract.findManifest, { app }, notChanged);
       return void (await revise({ ...change, ...(await appLayers(host, manifest, settings)) }));
     },
     async grant(name) {
@@ -246,22 +245,22 @@ function ownerMethods(
       if (to !== undefined && !isPeerId(to))
         throw badInput('The target of a move must be a peer id: lull.self.peer in that tab.');
       const request = { app, to: (to ?? null) as PeerId | null };
-      return ask(host, appsClient.moveApp, request, 'The app could not be moved');
+      return ask(host, appsContract.moveApp, request, 'The app could not be moved');
     },
     async copies() {
       return (
-        await ask(host, appsClient.listReplicas, { app }, 'The replicas could not be compared')
+        await ask(host, appsContract.listReplicas, { app }, 'The replicas could not be compared')
       ).copies;
     },
     async end() {
       await host.started;
       // The app's counters end with it. Reading them records the final statement.
-      await usageClient.listStatements(host.bus(), { of: app });
-      await ask(host, appsClient.deleteApp, { app }, 'The app could not be ended');
+      await host.bus().ask(usageContract.listStatements, { of: app });
+      await ask(host, appsContract.deleteApp, { app }, 'The app could not be ended');
     },
     async restart(options) {
       const request = { app, ...checkedRestartOptions(options) };
-      await ask(host, appsClient.restartApp, request, 'The app could not be restarted');
+      await ask(host, appsContract.restartApp, request, 'The app could not be restarted');
     },
   };
 }

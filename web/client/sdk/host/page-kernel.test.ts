@@ -47,11 +47,11 @@ describe('PageKernel', () => {
         return answer();
       };
       return success({
-        bus: testBus({ 'blocks objects drop': drop }),
+        bus: testBus({ 'blocks banObjects': drop }),
         stop: async () => undefined,
       } as unknown as Kernel);
     };
-    const ask = () => page.bus().ask(blocksContract, 'objects', 'drop', { ids: [] });
+    const ask = () => page.bus().ask(blocksContract.banObjects, { ids: [] });
     const [unanswered, begun] = [deferred<unknown>(), deferred<void>()];
     await page.run(async () => answering('first', () => unanswered.promise));
     const before = ask();
@@ -75,7 +75,7 @@ describe('PageKernel', () => {
     const { page } = pageKernel();
     await page.run(async () => success(kernel(() => undefined)));
     await page.run(async () => failure('storage', 'The disk is gone.'));
-    expect(await page.bus().ask(blocksContract, 'objects', 'drop', { ids: [] })).toMatchObject({
+    expect(await page.bus().ask(blocksContract.banObjects, { ids: [] })).toMatchObject({
       fault: { message: 'The disk is gone.' },
     });
   });

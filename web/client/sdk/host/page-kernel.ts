@@ -11,7 +11,6 @@ import { failure, success, type Fault, type Outcome } from '../../../kernel/lib/
 import type { Cancel, Clock, Random } from '../../../kernel/platform.ts';
 import { dormancyContract } from '../../../kernel/protocol/contracts/dormancy.ts';
 import { membershipContract } from '../../../kernel/protocol/contracts/membership.ts';
-import { membershipClient } from '../../../kernel/clients/membership.ts';
 import type { Bus } from '../../../kernel/service.ts';
 import { deferred } from '../lib/deferred.ts';
 import { LullError, messageOf } from '../errors.ts';
@@ -20,6 +19,7 @@ import { followRemoteGroupJobs } from './remote-group-jobs.ts';
 import { restartableBus } from './restartable-bus.ts';
 import { preceded } from './taking-part.ts';
 import { wakingBus } from './waking-bus.ts';
+import type { Operation } from '../../../kernel/protocol/contract.ts';
 import type { KernelHost } from './kernel-host.ts';
 
 /** How long to wait for a group before the page counts as alone. It still joins one later. */
@@ -41,7 +41,7 @@ export class PageKernel implements KernelHost {
   #failure: LullError | undefined;
   readonly #bus = preceded(this.#restartable, (operation) => this.#takePartFor(operation));
   /** Set while this tab's user has not taken part through it. */
-  #visit: { readonly endsWith: (operation: string) => boolean; end(): void } | undefined;
+  #visit: { readonly endsWith: (operation: Operation) => boolean; end(): void } | undefined;
   /** Set while the tab joins the network for that. */
   #joining: Promise<void> | undefined;
   #attendedAt = -Infinity;
@@ -112,17 +112,17 @@ export class PageKernel implements KernelHost {
   }
 
   /** Calls `end` before the first request for which `endsWith` holds. It may restart the kernel. */
-  beginVisit(endsWith: (operation: string) => boolean, end: () => void): void {
+  beginVisit(endsWith: (operation: Operation) => boolean, end: () => void): void {
     this.#visit = { endsWith, end };
   }
 
-  #takePartFor(operation: string): Promise<void> | undefined {
+  #takePartFor(operation: Operation): Promise<void> | undefined {
     const visit = this.#visit;
     if (visit?.endsWith(operation) !== true) return undefined;
     this.#joining ??= (async () => {
       visit.end();
       await this.#queue;
-      await membershipClient.awaitContacts(this.#restartable, {}, { timeoutMs: joinMsMax });
+      await this.#restartable.ask(membershipContract.awaitContacts, {}, { timeoutMs: joinMsMax });
       this.#visit = undefined;
     })();
     return this.#joining;
@@ -133,7 +133,7 @@ export class PageKernel implements KernelHost {
     if (this.#kernel === undefined || this.clock.now() - this.#attendedAt < attendEveryMs) return;
     this.#attendedAt = this.clock.now();
     const { bus } = this.#kernel;
-    bus.tell(dormancyContract, 'lease', 'update', { kind: 'attention' }, bus.self.peer);
+    bus.tell(dormancyContract.renewLease, { kind: 'attention' }, bus.self.peer);
   }
 
   /** Reports that no kernel can be started, and rejects every call. */

@@ -3,7 +3,7 @@
 // keeps them in sync with their home groups.
 import type { Cancel, Clock } from '../../../kernel/platform.ts';
 import { groupsContract } from '../../../kernel/protocol/contracts/groups.ts';
-import { ledgerClient } from '../../../kernel/clients/ledger.ts';
+import { ledgerContract } from '../../../kernel/protocol/contracts/ledger.ts';
 import type { Bus } from '../../../kernel/service.ts';
 
 /** The search repeats, because another browser may have submitted a job since. */
@@ -16,8 +16,8 @@ export function followRemoteGroupJobs(bus: Bus, clock: Clock): Cancel {
   let isSearching = false;
   const search = async (): Promise<void> => {
     isSearching = true;
-    await ledgerClient.findJobs(
-      bus,
+    await bus.ask(
+      ledgerContract.findJobs,
       { submitter: bus.self.identity, background: true },
       { timeoutMs: 20_000 },
     );

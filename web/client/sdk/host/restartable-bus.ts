@@ -17,11 +17,11 @@ export function restartableBus(kernels: KernelSource): Bus {
     get self() {
       return kernels.last().self;
     },
-    ask: async (contract, resource, verb, request, options) => {
+    ask: async (operation, request, options) => {
       for (;;) {
         const bus = await kernels.running();
         if (!bus.ok) return bus;
-        const reply = await bus.value.ask(contract, resource, verb, request, options);
+        const reply = await bus.value.ask(operation, request, options);
         if (reply.ok) return reply;
         // A stopping kernel refuses requests, each service with its own fault. So a failure counts
         // only if the same kernel is still running.

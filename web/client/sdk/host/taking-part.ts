@@ -1,29 +1,34 @@
 // Tells the requests with which a user takes part in a network from those that only watch it. A
 // page makes the latter by itself, so a link to a job must not count as a choice.
+import { appsContract } from '../../../kernel/protocol/contracts/apps.ts';
+import { blocksContract } from '../../../kernel/protocol/contracts/blocks.ts';
+import { kernelContract } from '../../../kernel/protocol/contracts/kernel.ts';
+import { ledgerContract } from '../../../kernel/protocol/contracts/ledger.ts';
+import type { Operation } from '../../../kernel/protocol/contract.ts';
 import type { Bus } from '../../../kernel/service.ts';
 
-/** By `<service> <resource> <verb>`. */
-const contributions = new Set([
-  'blocks objects insert',
-  'blocks puts create',
-  'ledger jobs create',
-  'apps apps create',
-  'apps calls create',
-  'kernel services create',
+const contributions = new Set<Operation>([
+  blocksContract.putObject,
+  blocksContract.beginPut,
+  ledgerContract.createJob,
+  appsContract.createApp,
+  appsContract.callApp,
+  kernelContract.registerService,
 ]);
 
-export const isContribution = (operation: string): boolean => contributions.has(operation);
+export const isContribution = (operation: Operation): boolean => contributions.has(operation);
 
 /** `bus`, whose requests first wait for whatever `before` returns. */
-export function preceded(bus: Bus, before: (operation: string) => Promise<void> | undefined): Bus {
+export function preceded(
+  bus: Bus,
+  before: (operation: Operation) => Promise<void> | undefined,
+): Bus {
   return {
     get self() {
       return bus.self;
     },
     tell: (...args) => bus.tell(...args),
     watch: (...args) => bus.watch(...args),
-    ask: (...args) =>
-      before(`${args[0].name} ${args[1]} ${args[2]}`)?.then(() => bus.ask(...args)) ??
-      bus.ask(...args),
+    ask: (...args) => before(args[0])?.then(() => bus.ask(...args)) ?? bus.ask(...args),
   };
 }

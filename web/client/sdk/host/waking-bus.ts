@@ -2,13 +2,17 @@
 // and wakes the other tabs that it depends on.
 import { evictOldest } from '../../../kernel/lib/collections/evict-oldest.ts';
 import type { Clock } from '../../../kernel/platform.ts';
-import { dormancyClient } from '../../../kernel/clients/dormancy.ts';
-import { leaseMs, workKey } from '../../../kernel/protocol/contracts/dormancy.ts';
+import { dormancyContract, leaseMs, workKey } from '../../../kernel/protocol/contracts/dormancy.ts';
 import {
   membershipContract,
   storesForOthers,
 } from '../../../kernel/protocol/contracts/membership.ts';
 import { Timer } from '../../../kernel/runtime/timer.ts';
+import { appsContract } from '../../../kernel/protocol/contracts/apps.ts';
+import { blocksContract } from '../../../kernel/protocol/contracts/blocks.ts';
+import { ledgerContract } from '../../../kernel/protocol/contracts/ledger.ts';
+import type { Operation } from '../../../kernel/protocol/contract.ts';
+import { rosterContract } from '../../../kernel/protocol/contracts/roster.ts';
 import type { Bus } from '../../../kernel/service.ts';
 
 const renewEveryMs = leaseMs.request / 3;
@@ -18,17 +22,21 @@ const retriesMax = 30;
 const recentJobsMax = 8;
 
 /** A page repeats these for as long as it is open, so they must not keep its tab online. */
-const passive = new Set(['ledger archive', 'roster totals']);
-const uploads = new Set(['blocks objects insert', 'blocks puts create']);
-const reads = new Set([
-  'blocks objects get',
-  'blocks segments get',
-  'ledger finds lookup',
-  'ledger decisions query',
+const passive = new Set<Operation>([
+  ledgerContract.loadJobs,
+  ledgerContract.listJobStates,
+  rosterContract.getTotals,
+]);
+const uploads = new Set<Operation>([blocksContract.putObject, blocksContract.beginPut]);
+const reads = new Set<Operation>([
+  blocksContract.getManifest,
+  blocksContract.readSegment,
+  ledgerContract.findJob,
+  ledgerContract.listDecided,
 ]);
 
 /** Whether the operation looks for a job or a file in other tabs. */
-export const isRead = (operation: string): boolean => reads.has(operation);
+export const isRead = (operation: Operation): boolean => reads.has(operation);
 
 export function wakingBus(bus: Bus, clock: Clock): Bus {
   let pending = 0;
@@ -45,24 +53,23 @@ export function wakingBus(bus: Bus, clock: Clock): Bus {
   function renew(): void {
     renewedAt = clock.now();
     renewal.restart(renewEveryMs);
-    online = dormancyClient.renewLease(bus, { kind: 'request' }, wakeOptions);
+    online = bus.ask(dormancyContract.renewLease, { kind: 'request' }, wakeOptions);
   }
 
-  const ask: Bus['ask'] = async (contract, resource, verb, request, options) => {
-    const operation = `${contract.name} ${resource} ${verb}`;
-    if (operation === 'apps apps create' || (uploads.has(operation) && !hasStores))
+  const ask: Bus['ask'] = async (operation, request, options) => {
+    if (operation === appsContract.createApp || (uploads.has(operation) && !hasStores))
       await wakeTabs(bus, [workKey]);
     // A retention record that no store has heard of would end with this peer.
-    if (operation === 'blocks releases update' && !hasStores) {
+    if (operation === blocksContract.updateRetentionRecord && !hasStores) {
       const { job, subject } = request as Partial<Record<'job' | 'subject', string>>;
       await wakeTabs(bus, [job === undefined ? `object ${subject}` : `job ${job}`]);
     }
-    if (!reads.has(operation)) return bus.ask(contract, resource, verb, request, options);
+    if (!reads.has(operation)) return bus.ask(operation, request, options);
 
     const { job, id, object = id } = request as Partial<Record<'job' | 'id' | 'object', string>>;
     if (job !== undefined) evictOldest(recentJobs.add(`job ${job}`), recentJobsMax);
     for (let retries = 0; ; retries++) {
-      const reply = await bus.ask(contract, resource, verb, request, options);
+      const reply = await bus.ask(operation, request, options);
       if (reply.ok || !['not-found', 'unreachable'].includes(reply.fault.code)) return reply;
       const keys = job === undefined ? [`object ${object}`, ...recentJobs] : [`job ${job}`];
       if (retries === retriesMax || !(await wakeTabs(bus, keys))) return reply;
@@ -75,11 +82,11 @@ export function wakingBus(bus: Bus, clock: Clock): Bus {
     tell: (...args) => bus.tell(...args),
     watch: (...args) => bus.watch(...args),
     ask: async (...args) => {
-      if (passive.has(`${args[0].name} ${args[1]}`)) return bus.ask(...args);
+      if (passive.has(args[0])) return bus.ask(...args);
       if (clock.now() - renewedAt >= renewEveryMs) renew();
       pending++;
       // A donor's "stop" or new limit must not wait for the network.
-      if (args[0].name !== 'resources') await online;
+      if (args[0].service !== 'resources') await online;
       return ask(...args).finally(() => pending--);
     },
   };
@@ -87,6 +94,6 @@ export function wakingBus(bus: Bus, clock: Clock): Bus {
 
 /** Wakes the dormant tabs that announce one of these tracker keys. Returns whether any are waking. */
 export async function wakeTabs(bus: Bus, keys: string[]): Promise<boolean> {
-  const reply = await dormancyClient.wakeTabs(bus, { keys }, wakeOptions);
+  const reply = await bus.ask(dormancyContract.wakeTabs, { keys }, wakeOptions);
   return reply.ok && reply.value.body.isWaking;
 }

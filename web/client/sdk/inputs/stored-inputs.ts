@@ -1,5 +1,5 @@
 // Reads the items of a job's input as they are stored, with the code that donors use.
-import { ledgerClient } from '../../../kernel/clients/ledger.ts';
+import { ledgerContract } from '../../../kernel/protocol/contracts/ledger.ts';
 import {
   batchSpans,
   readCarrier,
@@ -41,7 +41,7 @@ export async function batchesOf(
   if (manifest.open !== true) return [{ batch: null, first: 0, input: manifest.input }];
   const found: InputBatch[] = [];
   for (let from = first; from < end;) {
-    const reply = await ledgerClient.listBatches(bus, { job, from, end });
+    const reply = await bus.ask(ledgerContract.listBatches, { job, from, end });
     const { batches } = valueOf(reply, 'The ledger did not respond').body;
     found.push(...batches);
     const last = batches.at(-1);

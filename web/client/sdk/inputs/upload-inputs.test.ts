@@ -12,6 +12,7 @@ import { uploadInputs, type InputCodec } from './upload-inputs.ts';
 import { readItemInput } from './read-item-input.ts';
 import { putSegments, type PutSource } from '../storage/put-get-objects.ts';
 import { testBus } from '../testing/test-bus.ts';
+import { blocksContract } from '../../../kernel/protocol/contracts/blocks.ts';
 import type { Inputs, ObjectRef } from '../../api/types.ts';
 
 /** At most three values a page. */
@@ -31,31 +32,31 @@ class Uploads {
   ended: string[] = [];
   readonly id = objectId(hexNumber(1));
   readonly bus = testBus({
-    'blocks puts create': () => {
+    'blocks beginPut': () => {
       this.segments = [];
       return { put: 1 };
     },
-    'blocks puts insert': () => ({}),
-    'blocks puts submit': () => ({ id: this.id, size: 0, copies: 2 }),
-    'blocks objects insert': () => ({ id: this.id, size: 0, copies: 2 }),
-    'blocks puts delete': () => void this.ended.push('given up'),
-    'blocks objects get': () => ({
+    'blocks addSegment': () => ({}),
+    'blocks finishPut': () => ({ id: this.id, size: 0, copies: 2 }),
+    'blocks putObject': () => ({ id: this.id, size: 0, copies: 2 }),
+    'blocks abortPut': () => void this.ended.push('given up'),
+    'blocks getManifest': () => ({
       manifest: {
         size: this.segments.reduce((sum, one) => sum + one.length, 0),
         segments: this.segments.map(({ length }) => ({ size: length })),
       },
     }),
-    'blocks segments get': ({ segment }: { segment: number }) =>
+    'blocks readSegment': ({ segment }: { segment: number }) =>
       new WithBuffers({ data: 0 }, [this.segments[segment]!]),
   });
   readonly ref: ObjectRef = { object: this.id, size: 0, name: '', type: '' };
 
   async upload(inputs: Inputs, signal?: AbortSignal) {
     const { ask } = this.bus;
-    const keeping: typeof ask = (contract, resource, verb, request, options) => {
-      if (verb === 'insert' && resource === 'objects') this.segments = [options!.buffers![0]!];
-      if (verb === 'insert' && resource === 'puts') this.segments.push(options!.buffers![0]!);
-      return ask(contract, resource, verb, request, options);
+    const keeping: typeof ask = (operation, request, options) => {
+      if (operation === blocksContract.putObject) this.segments = [options!.buffers![0]!];
+      if (operation === blocksContract.addSegment) this.segments.push(options!.buffers![0]!);
+      return ask(operation, request, options);
     };
     const bus = { ...this.bus, ask: keeping };
     const put: PutSource = (source, settings) => putSegments(bus, source(), settings);

@@ -26,11 +26,11 @@ class World {
 
   constructor() {
     const bus = testBus({
-      'ledger decisions get': () => ({ open: this.open, tail: this.#tail(), items: this.items }),
-      'ledger batches lookup': ({ batches }: { batches: EventId[] }) => ({
+      'ledger getFold': () => ({ open: this.open, tail: this.#tail(), items: this.items }),
+      'ledger listEffectiveAppends': ({ batches }: { batches: EventId[] }) => ({
         counting: batches.filter((batch) => this.chain.some(({ event }) => event === batch)),
       }),
-      'ledger events create': ({ body }: { body: Extract<EventBody, { kind: 'setting' }> }) => {
+      'ledger createEvent': ({ body }: { body: Extract<EventBody, { kind: 'setting' }> }) => {
         this.before();
         if (body.append !== undefined) {
           if (!this.open || body.append.after !== this.#tail())
@@ -43,7 +43,7 @@ class World {
         this.open = false;
         return { event: someEvent(999), acknowledged: 1 };
       },
-      'scheduler jobs submit': () => {
+      'scheduler queueFirstParts': () => {
         this.queued++;
         return { parts: 1 };
       },

@@ -5,8 +5,8 @@
 import type { EventId, JobId } from '../../../kernel/lib/ids.ts';
 import type { FaultCode, Outcome } from '../../../kernel/lib/outcome.ts';
 import { appendsPerJobMax } from '../../../kernel/limits.ts';
-import { ledgerClient } from '../../../kernel/clients/ledger.ts';
-import { schedulerClient } from '../../../kernel/clients/scheduler.ts';
+import { ledgerContract } from '../../../kernel/protocol/contracts/ledger.ts';
+import { schedulerContract } from '../../../kernel/protocol/contracts/scheduler.ts';
 import type { JobInput } from '../../../kernel/protocol/jobs/job-manifest.ts';
 import type { Bus } from '../../../kernel/service.ts';
 import { LullError, valueOf } from '../errors.ts';
@@ -206,7 +206,7 @@ export class AppendQueue {
   }
 
   async #countingOf(batches: EventId[]): Promise<ReadonlySet<EventId>> {
-    const reply = await ledgerClient.listEffectiveAppends(this.bus(), {
+    const reply = await this.bus().ask(ledgerContract.listEffectiveAppends, {
       job: this.job(),
       batches,
     });
@@ -249,15 +249,15 @@ export class AppendQueue {
   async #queueParts(end: number, writing: Promise<Outcome<unknown>>): Promise<void> {
     const [bus, job] = [this.bus(), this.job()];
     const request = { job, from: end, end, waitMs: storedWaitMs };
-    const reply = await ledgerClient.listBatches(bus, request);
+    const reply = await bus.ask(ledgerContract.listBatches, request);
     const isStored = reply.ok && reply.value.body.items >= end;
     if (!isStored && !(await writing).ok) return;
-    await schedulerClient.queueFirstParts(bus, { job });
+    await bus.ask(schedulerContract.queueFirstParts, { job });
   }
 
   async #detail() {
     return valueOf(
-      await ledgerClient.getFold(this.bus(), { job: this.job() }),
+      await this.bus().ask(ledgerContract.getFold, { job: this.job() }),
       'The ledger did not respond',
     ).body;
   }

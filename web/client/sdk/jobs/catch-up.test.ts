@@ -25,13 +25,13 @@ it('a newly found job reaches the same state as on its source', async () => {
   const own = (await here.start('newcomer')).kernel.bus;
   const asking = {
     ask: (...all: Parameters<Bus['ask']>) =>
-      (all[4]?.peer === undefined ? own : bus).ask(all[0], all[1], all[2], all[3]),
+      (all[2]?.peer === undefined ? own : bus).ask(all[0], all[1]),
   } as Bus;
-  const manifest = await there.clock.finish(bus.ask(ledgerContract, 'jobs', 'get', { job: id }));
+  const manifest = await there.clock.finish(bus.ask(ledgerContract.fetchJob, { job: id }));
   if (!manifest.ok) throw new Error(manifest.fault.message);
-  await here.clock.finish(own.ask(ledgerContract, 'jobs', 'insert', manifest.value.body));
+  await here.clock.finish(own.ask(ledgerContract.storeJob, manifest.value.body));
   const stands = async () => {
-    const answer = await here.clock.finish(own.ask(ledgerContract, 'jobs', 'query', {}));
+    const answer = await here.clock.finish(own.ask(ledgerContract.listJobs, {}));
     return answer.ok && answer.value.body.jobs.map(({ state, priority }) => [state, priority]);
   };
   expect(await stands()).toEqual([['queued', 0]]);

@@ -2,7 +2,7 @@
 // until the next ledger sync.
 import type { JobId, PeerId } from '../../../kernel/lib/ids.ts';
 import { eventsPerExchangeMax, eventsPerJobMax } from '../../../kernel/limits.ts';
-import { ledgerClient } from '../../../kernel/clients/ledger.ts';
+import { ledgerContract } from '../../../kernel/protocol/contracts/ledger.ts';
 import type { Bus } from '../../../kernel/service.ts';
 
 const roundsMax = Math.ceil(eventsPerJobMax / eventsPerExchangeMax);
@@ -19,11 +19,11 @@ export async function catchUpJob(
 ): Promise<'some' | 'none' | 'no answer'> {
   let received: 'some' | 'none' = 'none';
   for (let round = 0; round < roundsMax; round++) {
-    const held = await ledgerClient.getFold(bus, { job });
+    const held = await bus.ask(ledgerContract.getFold, { job });
     if (!held.ok) break;
     const { clock } = held.value.body;
-    const reply = await ledgerClient.exchangeClocks(
-      bus, // An empty window, so that no other jobs come with it.
+    const reply = await bus.ask(
+      ledgerContract.exchangeClocks, // An empty window, so that no other jobs come with it.
       {
         jobsKnown: zeroDigest,
         window: { after: job, until: job },
@@ -35,7 +35,7 @@ export async function catchUpJob(
     if (!reply.ok) return received === 'some' ? received : 'no answer';
     const missing = reply.value.body.events.find((list) => list.job === job);
     if (missing === undefined) break;
-    const inserted = await ledgerClient.storeEvents(bus, missing);
+    const inserted = await bus.ask(ledgerContract.storeEvents, missing);
     if (!inserted.ok || inserted.value.body.held === 0) break;
     received = 'some';
     if (!reply.value.body.more) break;

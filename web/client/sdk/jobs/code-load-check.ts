@@ -2,9 +2,8 @@
 // donor's report does not fail a job, and a lone donor would never get a second. A page that cannot
 // run code accepts the report after `itemAttemptsMax` attempts.
 import { itemAttemptsMax, runTimeoutMs } from '../../../kernel/limits.ts';
-import { executorClient } from '../../../kernel/clients/executor.ts';
-import { ledgerClient } from '../../../kernel/clients/ledger.ts';
-import type { JobSummary } from '../../../kernel/protocol/contracts/ledger.ts';
+import { executorContract } from '../../../kernel/protocol/contracts/executor.ts';
+import { ledgerContract, type JobSummary } from '../../../kernel/protocol/contracts/ledger.ts';
 import { semanticsOf } from '../../../kernel/protocol/sandbox/clock-and-seed-semantics.ts';
 import type { Bus } from '../../../kernel/service.ts';
 import { fetchObjectText } from '../storage/put-get-objects.ts';
@@ -27,7 +26,7 @@ export class CodeLoadCheck {
       summary.manifest.submitter !== bus.self.identity
     )
       return;
-    const detail = await ledgerClient.getFold(bus, { job: summary.id });
+    const detail = await bus.ask(ledgerContract.getFold, { job: summary.id });
     if (!detail.ok || detail.value.body.unloadable === 0 || this.#confirming) return;
     if (!runsCode && detail.value.body.unloadable < itemAttemptsMax) return;
     this.#confirming = true;
@@ -41,7 +40,7 @@ export class CodeLoadCheck {
 
 async function report(bus: Bus, { id }: JobSummary, message: string): Promise<boolean> {
   const body = { kind: 'unloadable' as const, message };
-  return (await ledgerClient.createEvent(bus, { job: id, body })).ok;
+  return (await bus.ask(ledgerContract.createEvent, { job: id, body })).ok;
 }
 
 /** True if the code loads here, or this tab has reported that it does not. */
@@ -55,7 +54,7 @@ async function loadOrReport(bus: Bus, summary: JobSummary): Promise<boolean> {
     values: [],
     itemMs: confirmMs,
   };
-  const tried = await executorClient.evaluate(bus, request, { timeoutMs: runTimeoutMs });
+  const tried = await bus.ask(executorContract.evaluate, request, { timeoutMs: runTimeoutMs });
   if (!tried.ok) return false;
   const { loadError } = tried.value.body;
   return loadError === undefined || report(bus, summary, loadError);

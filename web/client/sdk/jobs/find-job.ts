@@ -2,8 +2,7 @@
 import type { JobId, PeerId } from '../../../kernel/lib/ids.ts';
 import { unwrap, type FaultError } from '../../../kernel/lib/outcome.ts';
 import type { Clock } from '../../../kernel/platform.ts';
-import { ledgerClient } from '../../../kernel/clients/ledger.ts';
-import type { JobSummary } from '../../../kernel/protocol/contracts/ledger.ts';
+import { ledgerContract, type JobSummary } from '../../../kernel/protocol/contracts/ledger.ts';
 import type { RetentionRecord } from '../../../kernel/protocol/objects/retention-record.ts';
 import type { Bus } from '../../../kernel/service.ts';
 import { catchUpJob } from './catch-up.ts';
@@ -28,10 +27,10 @@ export interface FindJobDeps {
 /** @throws LullError 'not-found' */
 export async function findJob(host: FindJobDeps, job: JobId): Promise<JobSummary> {
   const lookUp = async () =>
-    valueOf(await ledgerClient.listJobs(host.bus(), { job }), 'The ledger did not respond').body
-      .jobs[0];
+    valueOf(await host.bus().ask(ledgerContract.listJobs, { job }), 'The ledger did not respond')
+      .body.jobs[0];
   const findInRemoteGroups = () =>
-    ledgerClient.findJob(host.bus(), { job }, { timeoutMs: findTimeoutMs });
+    host.bus().ask(ledgerContract.findJob, { job }, { timeoutMs: findTimeoutMs });
   const until = host.clock.now() + announceMs;
   let source: PeerId | undefined;
   let summary = await lookUp();
@@ -82,8 +81,8 @@ function absenceReason(releases: readonly RetentionRecord[], wallMs: number): st
 
 /** Resolves with `peer` if it had the job's manifest. */
 async function fetchFrom(bus: Bus, job: JobId, peer: PeerId): Promise<PeerId> {
-  const signed = unwrap(await ledgerClient.fetchJob(bus, { job }, { peer })).body;
-  const inserted = unwrap(await ledgerClient.storeJob(bus, signed)).body;
+  const signed = unwrap(await bus.ask(ledgerContract.fetchJob, { job }, { peer })).body;
+  const inserted = unwrap(await bus.ask(ledgerContract.storeJob, signed)).body;
   if (inserted.job !== job)
     throw new LullError('not-found', 'A peer answered the lookup with a different job. Try again.');
   return peer;

@@ -8,6 +8,11 @@ import type { Bus } from '../../../kernel/service.ts';
 import { JobHandle } from './job-handle.ts';
 import { ResultBlobCache } from '../results/result-blob-cache.ts';
 import { FakeResults } from '../testing/fake-results.ts';
+import { durabilityContract } from '../../../kernel/protocol/contracts/durability.ts';
+import { executorContract } from '../../../kernel/protocol/contracts/executor.ts';
+import { ledgerContract } from '../../../kernel/protocol/contracts/ledger.ts';
+import { queueContract } from '../../../kernel/protocol/contracts/queue.ts';
+import type { Operation } from '../../../kernel/protocol/contract.ts';
 import type { JobState, Result } from '../../api/types.ts';
 
 /** A handle on a fake ledger that the test controls. */
@@ -29,23 +34,17 @@ class World extends FakeResults {
     super(items);
     const bus: Bus = {
       ...this.bus,
-      ask: (async (
-        contract: { name: string },
-        resource: string,
-        verb: string,
-        request: { body?: { kind: string } },
-        options: never,
-      ) => {
-        switch (`${contract.name} ${resource} ${verb}`) {
-          case 'queue records query':
+      ask: (async (operation: Operation, request: { body?: { kind: string } }, options: never) => {
+        switch (operation) {
+          case queueContract.listRecords:
             this.looks++;
             return success({
               body: { records: [{ state: 'claimed', range: [0, 3] }] },
               buffers: [],
             });
-          case 'durability copies create':
+          case durabilityContract.ensureCopies:
             return success({ body: { level: this.level }, buffers: [] });
-          case 'ledger decisions get':
+          case ledgerContract.getFold:
             return success({
               body: {
                 settingVersion: 0,
@@ -55,12 +54,12 @@ class World extends FakeResults {
               },
               buffers: [],
             });
-          case 'executor evaluations submit':
+          case executorContract.evaluate:
             return success({
               body: { ok: false, message: 'It failed.', loadError: this.loadError, data: null },
               buffers: [],
             });
-          case 'ledger events create':
+          case ledgerContract.createEvent:
             if (this.refuses) return failure('too-late', 'Nobody took it.');
             if (request.body?.kind === 'unloadable') {
               this.unloadable.push((request.body as unknown as { message: string }).message);
@@ -71,13 +70,7 @@ class World extends FakeResults {
               return success({ body: {}, buffers: [] });
             }
         }
-        return (this.bus.ask as (...all: unknown[]) => unknown)(
-          contract,
-          resource,
-          verb,
-          request,
-          options,
-        );
+        return (this.bus.ask as (...all: unknown[]) => unknown)(operation, request, options);
       }) as Bus['ask'],
     };
     const host = {

@@ -3,8 +3,8 @@
 import { hasEnded } from '../../../kernel/lib/jobs/terminal-states.ts';
 import { countItems, union } from '../../../kernel/lib/collections/range-list.ts';
 import { slowTransferMsMax } from '../../../kernel/limits.ts';
-import { durabilityClient } from '../../../kernel/clients/durability.ts';
-import { queueClient } from '../../../kernel/clients/queue.ts';
+import { durabilityContract } from '../../../kernel/protocol/contracts/durability.ts';
+import { queueContract } from '../../../kernel/protocol/contracts/queue.ts';
 import { CodeLoadCheck } from './code-load-check.ts';
 import { leasedRanges } from '../status/overview.ts';
 import type { JobHost } from './job-host.ts';
@@ -58,7 +58,7 @@ export class JobPoller {
       return;
     this.#countAt = this.host.now() + unwatchedCountMs;
     this.#wasRead = false;
-    const outcome = await queueClient.listRecords(this.host.bus(), { job: summary.id });
+    const outcome = await this.host.bus().ask(queueContract.listRecords, { job: summary.id });
     if (!outcome.ok) return;
     const parts = outcome.value.body.records
       .filter(({ state }) => state === 'claimed')
@@ -104,8 +104,8 @@ export class JobPoller {
     this.#isCheckingClosable = true;
     this.#closableIsStale = false;
     const status = await (manifest.submitter === bus.self.identity
-      ? durabilityClient.ensureCopies(bus, { kind: 'job', id }, options)
-      : durabilityClient.getJobStatus(bus, { job: id }, options));
+      ? bus.ask(durabilityContract.ensureCopies, { kind: 'job', id }, options)
+      : bus.ask(durabilityContract.getJobStatus, { job: id }, options));
     this.#isCheckingClosable = false;
     const wasClosable = this.#closable;
     this.#closable = status.ok && status.value.body.level !== 'local';

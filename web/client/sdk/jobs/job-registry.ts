@@ -1,7 +1,6 @@
 // Holds one handle for each job that this page uses, and keeps the handles in sync with the ledger.
 import type { JobId, ObjectId } from '../../../kernel/lib/ids.ts';
 import { hasEnded } from '../../../kernel/lib/jobs/terminal-states.ts';
-import { ledgerClient } from '../../../kernel/clients/ledger.ts';
 import { ledgerContract, type JobSummary } from '../../../kernel/protocol/contracts/ledger.ts';
 import { jobTagOf } from '../../../kernel/protocol/objects/retention-record.ts';
 import type { Bus } from '../../../kernel/service.ts';
@@ -146,7 +145,7 @@ export class JobRegistry implements JobFeed {
     }
     // After a move to another group or a kernel restart, the ledger must follow these jobs again.
     for (const { id, partial } of watched)
-      if (partial) void ledgerClient.findJob(host.bus(), { job: id });
+      if (partial) void host.bus().ask(ledgerContract.findJob, { job: id });
     void this.#stalls.refresh(watched, host.clock.now());
     host.clock.after(pollEveryMs, () => this.poll());
   }

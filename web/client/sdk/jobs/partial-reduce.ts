@@ -1,7 +1,7 @@
 // Runs a job's reduce step before it has all results, for the job's page. A step may rely on
 // `values[i]` being the value of item i, so it gets only the results before the first gap.
 import { decodeForPython } from '../../../data/values/decode-value.ts';
-import { ledgerClient } from '../../../kernel/clients/ledger.ts';
+import { ledgerContract } from '../../../kernel/protocol/contracts/ledger.ts';
 import { stoppable } from '../../../kernel/clients/stoppable-run.ts';
 import { evaluationBytesMax } from '../../../kernel/limits.ts';
 import type { Bus } from '../../../kernel/service.ts';
@@ -56,7 +56,12 @@ export const partialReducer = (bus: () => Bus): PartialReducer => ({
     for (let sample = 0; sample < sizeSamples; sample++) {
       // The first part is avoided, because it is tiny and so consists mostly of overhead.
       const from = Math.floor(((sample + 0.5) * committed) / sizeSamples);
-      const reply = await ledgerClient.listDecided(bus(), { job: id, from, end: items, max: 1 });
+      const reply = await bus().ask(ledgerContract.listDecided, {
+        job: id,
+        from,
+        end: items,
+        max: 1,
+      });
       const [span] = valueOf(reply, 'The ledger did not respond').body.spans;
       if (span?.outcome !== 'ok') continue;
       const { size } = await fetchObjectManifest(bus(), span.result);

@@ -1,7 +1,7 @@
 // Records a caller's withdrawals in the ledger (rule 6). A withdrawn item is recorded immediately,
 // and only once. A change of the counts alone is recorded less and less often, so that a day of
 // calls adds under 1 000 events.
-import { ledgerClient } from '../../../kernel/clients/ledger.ts';
+import { ledgerContract } from '../../../kernel/protocol/contracts/ledger.ts';
 import { waitAtMost } from '../../../kernel/lib/async/wait-at-most.ts';
 import { subtract, union, type RangeList } from '../../../kernel/lib/collections/range-list.ts';
 import { jobId, type JobId } from '../../../kernel/lib/ids.ts';
@@ -92,7 +92,7 @@ export class Withdrawals {
       const body = { kind: 'withdrawn' as const, ranges, ...report };
       const request = { job: this.job.summary!.id, body, acknowledged: false as const };
       valueOf(
-        await ledgerClient.createEvent(this.host.bus(), request),
+        await this.host.bus().ask(ledgerContract.createEvent, request),
         'The withdrawal could not be recorded',
       );
       this.#unwritten = subtract(this.#unwritten, ranges);
@@ -105,7 +105,9 @@ export class Withdrawals {
   }
 
   async #written(): Promise<RangeList> {
-    const reply = await ledgerClient.listWithdrawn(this.host.bus(), { job: this.job.summary!.id });
+    const reply = await this.host
+      .bus()
+      .ask(ledgerContract.listWithdrawn, { job: this.job.summary!.id });
     return valueOf(reply, 'The ledger did not respond').body.ranges;
   }
 }

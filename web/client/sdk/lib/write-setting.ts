@@ -1,5 +1,5 @@
 import type { JobId } from '../../../kernel/lib/ids.ts';
-import { ledgerClient } from '../../../kernel/clients/ledger.ts';
+import { ledgerContract } from '../../../kernel/protocol/contracts/ledger.ts';
 import type { EventBody } from '../../../kernel/protocol/jobs/ledger-event.ts';
 import type { Bus } from '../../../kernel/service.ts';
 
@@ -13,5 +13,5 @@ export function writeSetting(
   options?: { timeoutMs: number },
 ) {
   const body: EventBody = { kind: 'setting', version: 1, ...change };
-  return ledgerClient.createEvent(bus, { job, body }, options);
+  return bus.ask(ledgerContract.createEvent, { job, body }, options);
 }

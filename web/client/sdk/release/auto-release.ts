@@ -1,7 +1,7 @@
 // Releases what a program has received of its own job, unless it chose how long to keep the job.
 import { RangeSet, type Span } from '../../../kernel/lib/collections/range-map.ts';
 import { countItems, union } from '../../../kernel/lib/collections/range-list.ts';
-import { usageClient } from '../../../kernel/clients/usage.ts';
+import { usageContract } from '../../../kernel/protocol/contracts/usage.ts';
 import type { JobSummary } from '../../../kernel/protocol/contracts/ledger.ts';
 import { isAudited } from '../../../kernel/protocol/jobs/job-manifest.ts';
 import type { Bus } from '../../../kernel/service.ts';
@@ -105,7 +105,7 @@ export class AutoRelease {
   /** Only its bundle says who computed a shard, and stores drop that with the results. */
   async #signBundles(mayWait: boolean): Promise<void> {
     if (this.#applies)
-      await usageClient.signBundles(this.host.bus(), { job: this.job().id, mayWait });
+      await this.host.bus().ask(usageContract.signBundles, { job: this.job().id, mayWait });
   }
 
   get #applies(): boolean {

@@ -1,8 +1,7 @@
 // Tells a reader that a job or its results were removed, as opposed to being offline.
 import { intersect } from '../../../kernel/lib/collections/range-list.ts';
 import type { Span } from '../../../kernel/lib/collections/range-map.ts';
-import { ledgerClient } from '../../../kernel/clients/ledger.ts';
-import type { JobSummary } from '../../../kernel/protocol/contracts/ledger.ts';
+import { ledgerContract, type JobSummary } from '../../../kernel/protocol/contracts/ledger.ts';
 import type { RetentionRecord } from '../../../kernel/protocol/objects/retention-record.ts';
 import {
   jobExpiredReason,
@@ -27,7 +26,7 @@ export const removalMessages: Readonly<Record<RemovalReason, string>> = {
 
 /** Why the job is no longer in the ledger; '' if it still is, or may return. */
 export async function removalReason(bus: Bus, job: JobSummary, wallMs: number): Promise<string> {
-  const reply = await ledgerClient.getFold(bus, { job: job.id });
+  const reply = await bus.ask(ledgerContract.getFold, { job: job.id });
   if (reply.ok || reply.fault.code !== 'not-found') return '';
   if (reply.fault.subcode === 'job-expired') return removalMessages.expired;
   return goneReason(await findRetentionRecord(bus, job), wallMs);

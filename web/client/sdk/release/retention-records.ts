@@ -1,8 +1,7 @@
 // Reads and changes the retention record of a job (rule 12).
 import { slowTransferMsMax } from '../../../kernel/limits.ts';
 import type { RequestOf } from '../../../kernel/protocol/contract.ts';
-import { blocksClient } from '../../../kernel/clients/blocks.ts';
-import type { blocksContract } from '../../../kernel/protocol/contracts/blocks.ts';
+import { blocksContract } from '../../../kernel/protocol/contracts/blocks.ts';
 import type { JobSummary } from '../../../kernel/protocol/contracts/ledger.ts';
 import type { RetentionRecord } from '../../../kernel/protocol/objects/retention-record.ts';
 import type { Bus } from '../../../kernel/service.ts';
@@ -10,7 +9,7 @@ import { valueOf } from '../errors.ts';
 import type { IdentityId, JobId, ObjectId } from '../../../kernel/lib/ids.ts';
 import type { ObjectManifest } from '../../../kernel/protocol/objects/object-manifest.ts';
 
-type Update = RequestOf<typeof blocksContract, 'releases', 'update'>;
+type Update = RequestOf<typeof blocksContract.updateRetentionRecord>;
 export type RetentionChange = Pick<
   Update,
   'state' | 'received' | 'evictableAt' | 'attached' | 'extendedTo'
@@ -19,7 +18,7 @@ export type RetentionChange = Pick<
 /** @throws LullError */
 export async function updateRetentionRecord(bus: Bus, update: Update): Promise<void> {
   valueOf(
-    await blocksClient.updateRetentionRecord(bus, update, { timeoutMs: slowTransferMsMax }),
+    await bus.ask(blocksContract.updateRetentionRecord, update, { timeoutMs: slowTransferMsMax }),
     'The change could not be recorded',
   );
 }
@@ -48,7 +47,7 @@ export async function findObjectManifest(
   bus: Bus,
   id: ObjectId,
 ): Promise<ObjectManifest | undefined> {
-  const reply = await blocksClient.getManifest(bus, { id });
+  const reply = await bus.ask(blocksContract.getManifest, { id });
   return reply.ok ? reply.value.body.manifest : undefined;
 }
 
@@ -57,7 +56,7 @@ export async function findRetentionRecords(
   bus: Bus,
   id: JobId | ObjectId | IdentityId,
 ): Promise<RetentionRecord[]> {
-  const reply = await blocksClient.findRetentionRecords(bus, { id });
+  const reply = await bus.ask(blocksContract.findRetentionRecords, { id });
   return reply.ok ? reply.value.body.releases : [];
 }
 

@@ -98,8 +98,8 @@ test('another identity gets an error for lost results', async () => {
 test('results that are lost with the code are an error, and are kept for their holders to return', async () => {
   const { net, job } = await abandonedJob(false);
   const { bus } = net.tabs[0]!.kernel;
-  const { jobs } = unwrap(await bus.ask(ledgerContract, 'jobs', 'query', {})).body;
-  await net.settle(bus.ask(blocksContract, 'objects', 'drop', { ids: [jobs[0]!.manifest.code] }));
+  const { jobs } = unwrap(await bus.ask(ledgerContract.listJobs, {})).body;
+  await net.settle(bus.ask(blocksContract.banObjects, { ids: [jobs[0]!.manifest.code] }));
   await net.join('newcomer', true);
   await expect(net.settle(job.values(), 150_000)).rejects.toThrow('code or input is offline');
   for (const name of donors) await net.join(name, false);

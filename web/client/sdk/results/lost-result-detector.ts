@@ -6,8 +6,7 @@ import type { ObjectId } from '../../../kernel/lib/ids.ts';
 import { evictOldest } from '../../../kernel/lib/collections/evict-oldest.ts';
 import { wasStopped } from '../../../kernel/lib/jobs/terminal-states.ts';
 import { goneAfterMs } from '../../../kernel/limits.ts';
-import { membershipClient } from '../../../kernel/clients/membership.ts';
-import type { Member } from '../../../kernel/protocol/contracts/membership.ts';
+import { membershipContract, type Member } from '../../../kernel/protocol/contracts/membership.ts';
 import type { Bus } from '../../../kernel/service.ts';
 import { LullError } from '../errors.ts';
 import { hasDonors, hasInputs, openRound } from './new-round.ts';
@@ -86,7 +85,7 @@ export class LostResults {
   }
 
   async #overdueAmong(spans: readonly DecidedSpan[], job: JobSummary): Promise<DecidedSpan[]> {
-    const group = await membershipClient.getView(this.host.bus());
+    const group = await this.host.bus().ask(membershipContract.getView, {});
     if (!group.ok) return [];
     const { members } = group.value.body;
     return spans.filter((span) => this.#recordFailure(span) >= gracePeriodMs(span, job, members));

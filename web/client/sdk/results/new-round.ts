@@ -2,11 +2,10 @@
 import { hull, intersect } from '../../../kernel/lib/collections/range-list.ts';
 import type { IdentityId, ObjectId } from '../../../kernel/lib/ids.ts';
 import { slowTransferMsMax } from '../../../kernel/limits.ts';
-import { blocksClient } from '../../../kernel/clients/blocks.ts';
-import { groupsClient } from '../../../kernel/clients/groups.ts';
-import { ledgerClient } from '../../../kernel/clients/ledger.ts';
-import type { JobSummary } from '../../../kernel/protocol/contracts/ledger.ts';
-import { membershipClient } from '../../../kernel/clients/membership.ts';
+import { blocksContract } from '../../../kernel/protocol/contracts/blocks.ts';
+import { groupsContract } from '../../../kernel/protocol/contracts/groups.ts';
+import { ledgerContract, type JobSummary } from '../../../kernel/protocol/contracts/ledger.ts';
+import { membershipContract } from '../../../kernel/protocol/contracts/membership.ts';
 import { sharedFilesOf } from '../../../kernel/protocol/jobs/job-manifest.ts';
 import { failedRangesMax } from '../../../kernel/protocol/jobs/ledger-event.ts';
 import type { Bus } from '../../../kernel/service.ts';
@@ -27,8 +26,8 @@ export async function openRound(
 /** Whether another tab in this group or a neighbouring one could compute now. */
 export async function hasDonors(bus: Bus, excluded: readonly IdentityId[] = []): Promise<boolean> {
   const [group, around] = await Promise.all([
-    membershipClient.getView(bus),
-    groupsClient.getView(bus),
+    bus.ask(membershipContract.getView, {}),
+    bus.ask(groupsContract.getView, {}),
   ]);
   if (!group.ok || !around.ok || group.value.body.signaling !== 'up') return false;
   return (
@@ -48,7 +47,7 @@ export async function hasInputs(
   ranges: readonly [number, number][],
 ): Promise<boolean> {
   const [from, end] = hull(ranges);
-  const reply = await ledgerClient.listBatches(bus, { job, from, end });
+  const reply = await bus.ask(ledgerContract.listBatches, { job, from, end });
   if (!reply.ok) return false;
   // The batches in between may have been released.
   const inputs = reply.value.body.batches
@@ -68,8 +67,8 @@ export async function hasInputs(
 /** All segments of an object have the same holders, so the first stands for the others. */
 async function isReadable(bus: Bus, object: ObjectId): Promise<boolean> {
   const options = { timeoutMs: slowTransferMsMax };
-  const found = await blocksClient.getManifest(bus, { id: object }, options);
+  const found = await bus.ask(blocksContract.getManifest, { id: object }, options);
   if (!found.ok || found.value.body.manifest.size === 0) return found.ok;
   const request = { object, segment: 0, pin: true, borrowed: true };
-  return (await blocksClient.readSegment(bus, request, options)).ok;
+  return (await bus.ask(blocksContract.readSegment, request, options)).ok;
 }

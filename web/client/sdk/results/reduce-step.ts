@@ -2,9 +2,8 @@
 import { pack } from '../../../kernel/lib/bytes/packed-list.ts';
 import { encodeValue } from '../../../kernel/lib/encoding/value-codec.ts';
 import { decodeValue } from '../../../data/values/decode-value.ts';
-import { executorClient } from '../../../kernel/clients/executor.ts';
 import { runTimeoutMs } from '../../../kernel/limits.ts';
-import type { OwnProgram } from '../../../kernel/protocol/contracts/executor.ts';
+import { executorContract, type OwnProgram } from '../../../kernel/protocol/contracts/executor.ts';
 import type { JobSummary } from '../../../kernel/protocol/contracts/ledger.ts';
 import { reduceSemanticsOf } from '../../../kernel/protocol/sandbox/clock-and-seed-semantics.ts';
 import type { Bus } from '../../../kernel/service.ts';
@@ -36,8 +35,8 @@ export async function runReduceStep(
 ): Promise<unknown> {
   const buffers = values.buffers();
   const reply = valueOf(
-    await executorClient.evaluate(
-      bus,
+    await bus.ask(
+      executorContract.evaluate,
       { ...program, args, values: buffers.map((_, i) => i), itemMs: reduceMsMax },
       { buffers, timeoutMs: runTimeoutMs },
     ),

@@ -7,7 +7,7 @@ import { concatBytes } from '../../../kernel/lib/bytes/bytes.ts';
 import type { JobId, ObjectId } from '../../../kernel/lib/ids.ts';
 import type { ResultBlob } from '../../../kernel/lib/jobs/result-blob.ts';
 import { slowTransferMsMax } from '../../../kernel/limits.ts';
-import { blocksClient } from '../../../kernel/clients/blocks.ts';
+import { blocksContract } from '../../../kernel/protocol/contracts/blocks.ts';
 import type { JobManifest } from '../../../kernel/protocol/jobs/job-manifest.ts';
 import type { Bus } from '../../../kernel/service.ts';
 import { valueOf } from '../errors.ts';
@@ -116,8 +116,8 @@ export class ResultBlobFetcher {
     // Pin results in the submitter's browser, quota permitting, because all donors may leave
     // afterwards.
     const pin = bus.self.identity === this.manifest.submitter;
-    const reply = await blocksClient.readSegment(
-      bus,
+    const reply = await bus.ask(
+      blocksContract.readSegment,
       { object, segment, pin, borrowed: true },
       { timeoutMs: slowTransferMsMax },
     );

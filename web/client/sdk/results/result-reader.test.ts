@@ -8,6 +8,7 @@ import { jobId } from '../../../kernel/lib/ids.ts';
 import { hexNumber, someEvent, someIdentity, someJob } from '../../../kernel/testing/fake-jobs.ts';
 import { cachedBlobsMax, cachedBytesMax, ResultBlobCache } from './result-blob-cache.ts';
 import { ResultReader } from './result-reader.ts';
+import { blocksContract } from '../../../kernel/protocol/contracts/blocks.ts';
 import { FakeResults } from '../testing/fake-results.ts';
 
 const readerOf = (
@@ -109,9 +110,9 @@ describe('reading results', () => {
     const world = new FakeResults(1);
     world.decide([0, 1], 1, world.blob(0, ['a']));
     const asked: unknown[] = [];
-    const ask: typeof world.bus.ask = (contract, resource, verb, body, options) => {
-      if (resource === 'segments') asked.push(body);
-      return world.bus.ask(contract, resource, verb, body, options);
+    const ask: typeof world.bus.ask = (operation, body, options) => {
+      if (operation === blocksContract.readSegment) asked.push(body);
+      return world.bus.ask(operation, body, options);
     };
     const bus = { ...world.bus, ask };
     const stranger = { ...world.manifest, submitter: someIdentity(9) };

@@ -12,8 +12,7 @@ import { decodeForPython, decodeValue } from '../../../data/values/decode-value.
 import { decodeErrorFields } from '../../../data/values/error-fields.ts';
 import { unknownInput } from '../../../data/text/csv/missing-result.ts';
 import { slowTransferMsMax } from '../../../kernel/limits.ts';
-import { ledgerClient } from '../../../kernel/clients/ledger.ts';
-import type { DecidedSpan } from '../../../kernel/protocol/contracts/ledger.ts';
+import { ledgerContract, type DecidedSpan } from '../../../kernel/protocol/contracts/ledger.ts';
 import { acceptedEvents } from './accepted-events.ts';
 import { exceptionIn, RaisedCallRecorder, recordedFailure } from './raised-calls.ts';
 import type { PythonException } from '../../../data/values/python/calls.ts';
@@ -101,7 +100,7 @@ export class ResultReader {
     view?: 'root',
   ): Promise<{ spans: DecidedSpan[]; end: number }> {
     const request = { job: this.job, from, end, max, view };
-    const reply = await ledgerClient.listDecided(this.bus(), request, {
+    const reply = await this.bus().ask(ledgerContract.listDecided, request, {
       timeoutMs: slowTransferMsMax,
     });
     const { spans } = valueOf(reply, 'The ledger did not respond').body;
@@ -416,7 +415,7 @@ export class ResultReader {
     for (const body of acceptedEvents(fresh)) {
       const keys = body.spans.map(acceptanceKey);
       for (const key of keys) this.#accepting.add(key);
-      const outcome = await ledgerClient.createEvent(this.bus(), { job: this.job, body });
+      const outcome = await this.bus().ask(ledgerContract.createEvent, { job: this.job, body });
       if (!outcome.ok) for (const key of keys) this.#accepting.delete(key);
     }
   }

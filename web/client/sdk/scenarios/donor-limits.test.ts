@@ -177,9 +177,7 @@ test.each([0, 3])(
     for (let n = 0; n < others; n++) {
       // A paused donor stores copies, but leaves the item alone.
       const { kernel } = await network.join(`store ${n}`, true);
-      await network.settle(
-        kernel.bus.ask(resourcesContract, 'pause', 'replace', { ms: 3_600_000 }),
-      );
+      await network.settle(kernel.bus.ask(resourcesContract.pause, { ms: 3_600_000 }));
     }
     const donor = await network.join('donor', true, { sandbox });
     await network.setLimits([donor], { uploadMiBPerDay: 16 });
@@ -191,9 +189,7 @@ test.each([0, 3])(
       await network.settle(donor.lull.donate(false));
       await network.clock.advance(3_000);
     }
-    const { links } = unwrap(
-      await donor.kernel.bus.ask(networkContract, 'links', 'query', {}),
-    ).body;
+    const { links } = unwrap(await donor.kernel.bus.ask(networkContract.listLinks, {})).body;
     const sent = links.reduce((sum, { bytesOut }) => sum + bytesOut, 0);
     expect(Math.floor(sent / state.length)).toBe(3);
   },

@@ -26,7 +26,7 @@ async function open(seed: string, layout: Parameters<typeof TestNetwork.open>[1]
   };
   const pause = async (tabs: readonly Tab[], ms = 3_600_000) => {
     for (const { kernel } of tabs)
-      await net.settle(kernel.bus.ask(resourcesContract, 'pause', 'replace', { ms }));
+      await net.settle(kernel.bus.ask(resourcesContract.pause, { ms }));
   };
   return { net, isDormant, untilDormant, pause, tabs: net.tabs as [Tab, Tab, Tab, ...Tab[]] };
 }
@@ -155,7 +155,7 @@ test('a dormant standby does not mistake its own absence for the loss of the hom
   await net.map(3);
   await untilDormant([standby]);
   await net.clock.advance(twoMinutes);
-  const reply = await standby.kernel.bus.ask(ledgerContract, 'jobs', 'query', {});
+  const reply = await standby.kernel.bus.ask(ledgerContract.listJobs, {});
   expect(reply.ok && reply.value.body.jobs).toMatchObject([{ home: home.kernel.self.group() }]);
 });
 

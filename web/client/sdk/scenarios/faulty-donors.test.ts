@@ -2,7 +2,7 @@
 import { encode, ExtData } from '@msgpack/msgpack';
 import { expect, test } from 'vitest';
 import { sized } from '../../../../e2e/harness/soak-size.ts';
-import { ledgerClient } from '../../../kernel/clients/ledger.ts';
+import { ledgerContract } from '../../../kernel/protocol/contracts/ledger.ts';
 import { jobId } from '../../../kernel/lib/ids.ts';
 import { unwrap } from '../../../kernel/lib/outcome.ts';
 import { serviceCatalogue } from '../../../kernel/service-catalogue.ts';
@@ -83,7 +83,7 @@ test('a new coordinator does not let a faulty group confirm its own failures', a
   await net.clock.advance(40_000);
   await net.setLimits([healthy], { jobs: 'followed' });
   const { peer } = unwrap(
-    await ledgerClient.getCoordinator(home[0]!.kernel.bus, { job: jobId(id) }),
+    await home[0]!.kernel.bus.ask(ledgerContract.getCoordinator, { job: jobId(id) }),
   ).body;
   const coordinator = home.find(({ kernel }) => kernel.self.peer === peer)!;
   await net.kill([coordinator]);

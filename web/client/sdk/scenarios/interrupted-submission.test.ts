@@ -16,9 +16,7 @@ test('a tab that is killed while it uploads leaves no partial job', async () => 
   expect(job.state).toBe('uploading');
   await net.kill([submitter]);
   await net.clock.advance(60_000);
-  expect(unwrap(await donor.kernel.bus.ask(ledgerContract, 'jobs', 'query', {})).body.jobs).toEqual(
-    [],
-  );
+  expect(unwrap(await donor.kernel.bus.ask(ledgerContract.listJobs, {})).body.jobs).toEqual([]);
   expect(await net.settle((await net.map(20)).values())).toEqual(tripled(20));
 });
 
@@ -82,7 +80,7 @@ describe('while disks hang', () => {
     await expect(net.settle(job.ready, 6_000)).rejects.toMatchObject({ code: 'aborted' });
     await net.clock.advance(90_000);
     const { bus } = net.tabs[1]!.kernel;
-    const { jobs } = unwrap(await bus.ask(ledgerContract, 'jobs', 'query', {})).body;
+    const { jobs } = unwrap(await bus.ask(ledgerContract.listJobs, {})).body;
     expect(jobs.filter(({ state }) => state !== 'cancelled')).toEqual([]);
   });
 });

@@ -38,9 +38,9 @@ async function finish(net: TestNetwork, tab: Tab, count: number): Promise<Job[]>
 
 const idsOf = (jobs: readonly { id: string }[]) => jobs.map(({ id }) => id).toSorted();
 const heldBy = async ({ kernel }: Tab) =>
-  idsOf(unwrap(await kernel.bus.ask(ledgerContract, 'archive', 'query', {})).body.jobs);
+  idsOf(unwrap(await kernel.bus.ask(ledgerContract.listJobStates, {})).body.jobs);
 const loadedBy = async ({ kernel }: Tab) =>
-  idsOf(unwrap(await kernel.bus.ask(ledgerContract, 'jobs', 'query', {})).body.jobs);
+  idsOf(unwrap(await kernel.bus.ask(ledgerContract.listJobs, {})).body.jobs);
 
 async function release(
   net: TestNetwork,
@@ -49,11 +49,11 @@ async function release(
   change: Partial<Pick<RetentionRecord, 'state' | 'evictableAt' | 'received'>>,
 ) {
   const job = jobId(id);
-  const listed = unwrap(await net.settle(bus.ask(ledgerContract, 'jobs', 'query', { job })));
+  const listed = unwrap(await net.settle(bus.ask(ledgerContract.listJobs, { job })));
   const { nonce: subject, expires } = listed.body.jobs[0]!.manifest;
   unwrap(
     await net.settle(
-      bus.ask(blocksContract, 'releases', 'update', { subject, job, expires, ...change }),
+      bus.ask(blocksContract.updateRetentionRecord, { subject, job, expires, ...change }),
     ),
   );
 }
@@ -204,7 +204,7 @@ test('backups are not told of released objects', async () => {
   await net.settle(job.done);
   const named = async () =>
     unwrap(
-      await donor.kernel.bus.ask(ledgerContract, 'objects', 'get', {
+      await donor.kernel.bus.ask(ledgerContract.listObjects, {
         job: jobId(job.id),
         resultsFrom: 0,
       }),

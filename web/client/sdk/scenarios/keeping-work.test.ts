@@ -1,7 +1,7 @@
 // The ordinary accidents that must not destroy finished work.
 import { describe, expect, test } from 'vitest';
-import { blocksClient } from '../../../kernel/clients/blocks.ts';
-import { resourcesClient } from '../../../kernel/clients/resources.ts';
+import { blocksContract } from '../../../kernel/protocol/contracts/blocks.ts';
+import { resourcesContract } from '../../../kernel/protocol/contracts/resources.ts';
 import { memoryStorage } from '../../../kernel/memory-storage.ts';
 import type { DenyEntry } from '../../../kernel/protocol/operator/deny-list.ts';
 import { FakeOperatorClient, signedList } from '../../../kernel/testing/fake-operator.ts';
@@ -366,8 +366,8 @@ test('a store whose disk has room again takes a file as soon as it has measured 
   const { lull } = await script(net);
   expect(await net.settle(lull.put('a'))).toMatchObject({ copies: 0 });
   room = { usedBytes: 0, quotaBytes: 2 ** 30, refusesWrites: false };
-  await blocksClient.refreshQuota(kernel.bus, {});
-  await resourcesClient.measureDisk(kernel.bus, {});
+  await kernel.bus.ask(blocksContract.refreshQuota, {});
+  await kernel.bus.ask(resourcesContract.measureDisk, {});
   await net.clock.advance(500);
   expect(await net.settle(lull.put('b'))).toMatchObject({ copies: 1 });
 });
@@ -380,12 +380,12 @@ test('a job that another group finishes at once is closable only when it outlast
   // A donor's ledger takes the job's shards, but none of its own events until it has ended.
   const services = new Map(serviceCatalogue).set('ledger', (context) => {
     const ledger = ledgerService(context as never);
-    const { insert } = ledger.handlers.events;
-    const refusing: typeof insert = (request, call) => {
+    const { storeEvents } = ledger.handlers;
+    const refusing: typeof storeEvents = (request, call) => {
       if (!call.local && job.state !== 'done') throw new FaultError('overloaded', 'Not yet.');
-      return insert(request, call);
+      return storeEvents(request, call);
     };
-    Object.assign(ledger.handlers.events, { insert: refusing });
+    Object.assign(ledger.handlers, { storeEvents: refusing });
     return ledger as never;
   });
   await net.join('donor', true, { services });

@@ -126,7 +126,7 @@ test('neither a second core nor a newcomer repeats an item that was queued thric
   const net = await TestNetwork.open('twice', { groups: 1, viewers: 3, script: tripleIn(20_000) });
   const job = await net.map(1);
   const copy = () =>
-    net.tabs[0]!.kernel.bus.ask(queueContract, 'records', 'create', {
+    net.tabs[0]!.kernel.bus.ask(queueContract.appendParts, {
       job: job.id as JobId,
       round: 0,
       ranges: [[0, 1]],
@@ -174,7 +174,7 @@ test('a member that only pretends to run all items delays the job, but cannot st
   let names = 0;
   await net.eventually(() => {
     const record = recordId(String(names++ >> 5).padStart(64, '0'));
-    void bus.ask(queueContract, 'runs', 'replace', {
+    void bus.ask(queueContract.announceRuns, {
       runs: [{ record, job: job.id as JobId, range: [0, 100], round: 0, isPaused: false }],
     });
     return job.state === 'done';
@@ -183,7 +183,7 @@ test('a member that only pretends to run all items delays the job, but cannot st
 });
 
 async function runsOn({ kernel }: Tab) {
-  const { running } = unwrap(await kernel.bus.ask(executorContract, 'runs', 'query', {})).body;
+  const { running } = unwrap(await kernel.bus.ask(executorContract.listRuns, {})).body;
   return running.map(({ phase }) => phase);
 }
 

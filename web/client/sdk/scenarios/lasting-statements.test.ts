@@ -1,7 +1,7 @@
 // Tests statements of jobs that are gone, read by peers that never had those jobs.
 import { expect, test } from 'vitest';
 import { sized } from '../../../../e2e/harness/soak-size.ts';
-import { ledgerClient } from '../../../kernel/clients/ledger.ts';
+import { ledgerContract } from '../../../kernel/protocol/contracts/ledger.ts';
 import { encodeWire } from '../../../kernel/lib/encoding/wire-codec.ts';
 import { jobId } from '../../../kernel/lib/ids.ts';
 import { unwrap } from '../../../kernel/lib/outcome.ts';
@@ -41,7 +41,8 @@ async function openSite({ groups = 1, size = 3, hasStore = false } = {}) {
     },
     async expire(job: string) {
       const holds = async ({ kernel }: Tab) =>
-        unwrap(await ledgerClient.listJobs(kernel.bus, { job: jobId(job) })).body.jobs.length > 0;
+        unwrap(await kernel.bus.ask(ledgerContract.listJobs, { job: jobId(job) })).body.jobs
+          .length > 0;
       for (let day = 0; (await Promise.all(net.tabs.map(holds))).includes(true); day += 0.9) {
         expect(day).toBeLessThan(10);
         net.clock.skip(0.9 * dayMs);
@@ -129,7 +130,7 @@ test.each(sized({ ci: [100], soak: [60, 100] }))(
     };
     await net.settle(receive());
     const summary = async () =>
-      unwrap(await ledgerClient.listJobs(donors[1]!.kernel.bus, { job: jobId(job.id) })).body
+      unwrap(await donors[1]!.kernel.bus.ask(ledgerContract.listJobs, { job: jobId(job.id) })).body
         .jobs[0]!;
     expect((await summary()).release?.received?.length).toBeGreaterThan(0);
     await net.kill([user]);
@@ -177,7 +178,7 @@ test('a stranger can neither forge, replace nor pre-empt a statement', async () 
     const signature = await signer.sign(encodeWire(['lull statement v2', network, bytes]));
     const records = encodeWire([{ bytes, signature }]);
     const reply = await net.settle(
-      bus.ask(usageContract, 'gossip', 'insert', { records }, { peer: kernel.self.peer }),
+      bus.ask(usageContract.pushGossip, { records }, { peer: kernel.self.peer }),
     );
     return reply.ok ? 'stored' : reply.fault.code;
   };

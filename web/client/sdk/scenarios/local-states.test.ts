@@ -1,7 +1,7 @@
 // States that are too large for frequent uploads are saved in the donor's own store, and used when
 // that donor returns.
 import { describe, expect, test } from 'vitest';
-import { queueClient } from '../../../kernel/clients/queue.ts';
+import { queueContract } from '../../../kernel/protocol/contracts/queue.ts';
 import { jobId, objectId, recordId } from '../../../kernel/lib/ids.ts';
 import { failure, success, unwrap } from '../../../kernel/lib/outcome.ts';
 import type { Sandbox, Storage, WriteOp } from '../../../kernel/platform.ts';
@@ -70,10 +70,7 @@ async function begin(manifest: Partial<JobManifest> = stoppable, items = 1) {
     const tab = await net.join(name, false, { sandbox, storage, clock });
     await net.setLimits([tab], { uploadMiBPerDay, ...limits });
     const ms = isPaused ? 3_600_000 : 0;
-    await Promise.all([
-      net.donate(tab),
-      tab.kernel.bus.ask(resourcesContract, 'pause', 'replace', { ms }),
-    ]);
+    await Promise.all([net.donate(tab), tab.kernel.bus.ask(resourcesContract.pause, { ms })]);
     return Object.assign(tab, { clock });
   };
   const user = await net.join('user', false);
@@ -92,7 +89,7 @@ async function begin(manifest: Partial<JobManifest> = stoppable, items = 1) {
 }
 
 async function localStatesOf({ kernel }: Tab) {
-  const listed = await kernel.bus.ask(blocksContract, 'objects', 'query', {
+  const listed = await kernel.bus.ask(blocksContract.listObjects, {
     of: 'all',
     max: 1_000,
   });
@@ -100,7 +97,7 @@ async function localStatesOf({ kernel }: Tab) {
 }
 
 async function statesSentBy({ kernel }: Tab): Promise<number> {
-  const { links } = unwrap(await kernel.bus.ask(networkContract, 'links', 'query', {})).body;
+  const { links } = unwrap(await kernel.bus.ask(networkContract.listLinks, {})).body;
   return Math.floor(links.reduce((sum, { bytesOut }) => sum + bytesOut, 0) / stateBytes);
 }
 
@@ -131,7 +128,7 @@ describe.each([
     first.kernel.bus.watch(schedulerContract, 'unsent', ({ isMuch }) => void told.push(isMuch));
     await reach(45);
     expect(told).toEqual([true]);
-    await first.kernel.bus.ask(schedulerContract, 'states', 'submit', {});
+    await first.kernel.bus.ask(schedulerContract.handOverStates, {});
     await reach(47);
     expect(told).toEqual([true, false]);
     expect(await statesSentBy(first)).toBe(2);
@@ -214,7 +211,7 @@ describe('when two donors run one item', () => {
     net.network.heal();
     await net.eventually(() => steps['first'] === 50);
     expect(steps['second']).toBeLessThan(23);
-    await first.kernel.bus.ask(schedulerContract, 'states', 'submit', {});
+    await first.kernel.bus.ask(schedulerContract.handOverStates, {});
     await net.clock.advance(2_000);
     const { histories } = await net.settle(job.status());
     expect(histories?.[0]?.runs).toMatchObject([{ identity: first.kernel.self.identity }]);
@@ -228,7 +225,7 @@ describe('when two donors run one item', () => {
     // The second copy resumes from the first donor's latest state, which is 8 s old by then.
     for (const step of [24, 40]) {
       await reach(step);
-      await net.settle(queueClient.appendParts(user.kernel.bus, copy));
+      await net.settle(user.kernel.bus.ask(queueContract.appendParts, copy));
     }
     await finish();
     const { first, ...copies } = steps;
@@ -255,12 +252,12 @@ describe('when two donors run one item', () => {
     const { bus } = (await join('liar', {}, true)).kernel;
     const position = { job: jobId(job.id), round: 0 };
     await net.clock.advance(2_000);
-    await queueClient.announceRuns(bus, {
+    await bus.ask(queueContract.announceRuns, {
       runs: [{ ...position, record: recordId('1'.repeat(64)), range: [0, 1], isPaused: false }],
     });
     await net.clock.advance(500);
     const checkpoint = { ...position, item: 0, step: 59_000, object: program.object };
-    const recorded = await net.settle(queueClient.recordCheckpoint(bus, checkpoint));
+    const recorded = await net.settle(bus.ask(queueContract.recordCheckpoint, checkpoint));
     expect(unwrap(recorded).body.kept).toBe(true);
     await net.eventually(() => steps['first'] === 60, 45_000);
     await finish();
@@ -314,9 +311,7 @@ test('a full store evicts a local state for other data', async () => {
   await reach(45);
   await net.setLimits([first], { storageMiB: 3 });
   const request = { holder: 'apps', usedBytes: 0, wantedBytes: 1.5 * stateBytes };
-  const reply = await net.settle(
-    first.kernel.bus.ask(blocksContract, 'reservation', 'replace', request),
-  );
+  const reply = await net.settle(first.kernel.bus.ask(blocksContract.reserveQuota, request));
   expect(unwrap(reply).body.grantedBytes).toBe(request.wantedBytes);
   await net.kill([first]);
   await join('first');
@@ -342,7 +337,7 @@ test("a peer without a store sees an item's latest checkpoint too", async () => 
   });
   const found = await net.settle(lull.find(job.id));
   await net.clock.advance(15_000);
-  await first.kernel.bus.ask(schedulerContract, 'states', 'submit', {});
+  await first.kernel.bus.ask(schedulerContract.handOverStates, {});
   await net.clock.advance(2_000);
   const [seen, stored] = await net.settle(Promise.all([found.status(), job.status()]));
   expect(seen.histories?.[0]?.runs).toEqual(stored.histories![0]!.runs);

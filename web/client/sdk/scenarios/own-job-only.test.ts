@@ -1,6 +1,6 @@
 // A user who does not donate has their machine compute one job of their own.
 import { expect, test } from 'vitest';
-import { resourcesClient } from '../../../kernel/clients/resources.ts';
+import { resourcesContract } from '../../../kernel/protocol/contracts/resources.ts';
 import { jobId } from '../../../kernel/lib/ids.ts';
 import { unwrap } from '../../../kernel/lib/outcome.ts';
 import type { Storage } from '../../../kernel/platform.ts';
@@ -8,7 +8,7 @@ import type { Job } from '../../api/types.ts';
 import { TestNetwork, tripled, tripleIn, type Tab } from '../testing/test-network.ts';
 
 const force = async (net: TestNetwork, { kernel }: Tab, { id }: Job) =>
-  unwrap(await net.settle(resourcesClient.forceJob(kernel.bus, { job: jobId(id) })));
+  unwrap(await net.settle(kernel.bus.ask(resourcesContract.forceJob, { job: jobId(id) })));
 
 test('the machine runs and stores nothing else: during the job, after a reload, or later', async () => {
   const net = await TestNetwork.open('own job', { groups: 0, size: 2, script: tripleIn(2_000) });

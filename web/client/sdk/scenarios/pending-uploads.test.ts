@@ -87,7 +87,7 @@ test('a file is copied to a group that is not a neighbour', async () => {
   const net = await TestNetwork.open('far donor', { groups: 8, size: 1, viewers: 8 });
   const { object } = await putAlone(net);
   const { neighbours } = unwrap(
-    await net.settle(net.tabs[0]!.kernel.bus.ask(groupsContract, 'neighbours', 'query', {})),
+    await net.settle(net.tabs[0]!.kernel.bus.ask(groupsContract.getView, {})),
   ).body;
   const far = net.tabs
     .slice(1)
@@ -130,13 +130,11 @@ test('a job’s code and input go to another group while its standbys are full',
   await net.donate(late);
   await net.clock.advance(30_000);
   const { jobs } = unwrap(
-    await net.settle(submitter.kernel.bus.ask(ledgerContract, 'jobs', 'query', {})),
+    await net.settle(submitter.kernel.bus.ask(ledgerContract.listJobs, {})),
   ).body;
   const { code, input } = jobs[0]!.manifest;
   const { objects } = unwrap(
-    await net.settle(
-      late.kernel.bus.ask(blocksContract, 'objects', 'query', { of: 'kept', max: 100 }),
-    ),
+    await net.settle(late.kernel.bus.ask(blocksContract.listObjects, { of: 'kept', max: 100 })),
   ).body;
   expect(objects.map(({ id }) => id)).toEqual(
     expect.arrayContaining([code, 'object' in input && input.object]),

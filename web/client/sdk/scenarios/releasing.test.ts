@@ -19,7 +19,7 @@ async function open(seed: string, script = tripleIn(10)) {
   /** As a donor knows it. */
   const releaseOf = async ({ id }: Job) => {
     await net.clock.advance(2_000);
-    const reply = await net.tabs[1]!.kernel.bus.ask(blocksContract, 'releases', 'query', {});
+    const reply = await net.tabs[1]!.kernel.bus.ask(blocksContract.listRetentionRecords, {});
     return unwrap(reply).body.releases.find(({ job }) => job === id);
   };
   const mayGo = async (job: Job) => isEvictable(await releaseOf(job));
@@ -47,7 +47,7 @@ test('a cancelled job is released, even if the tab that cancelled it did not do 
   const job = await net.map(4, { open: true });
   const body = { kind: 'setting', version: 1, cancelled: true } as const;
   const { bus } = net.tabs[0]!.kernel;
-  await net.settle(bus.ask(ledgerContract, 'events', 'create', { job: jobId(job.id), body }));
+  await net.settle(bus.ask(ledgerContract.createEvent, { job: jobId(job.id), body }));
   await net.eventually(async () => (await releaseOf(job))?.state === 'cancelled', 10_000);
 });
 
@@ -181,11 +181,9 @@ test('a received job outlasts a reload of its holders, and once evicted says so'
     kernel: { bus },
   } of net.tabs)
     for (const { owner: by, subject } of unwrap(
-      await bus.ask(blocksContract, 'releases', 'query', {}),
+      await bus.ask(blocksContract.listRetentionRecords, {}),
     ).body.releases)
-      await net.settle(
-        bus.ask(blocksContract, 'jobs', 'delete', { job: { owner: by, nonce: subject } }),
-      );
+      await net.settle(bus.ask(blocksContract.evictJob, { job: { owner: by, nonce: subject } }));
   const removed = error('not-found', 'when room is needed');
   const failure = stale.values().catch((cause: unknown) => cause);
   await net.clock.advance(8_000);
@@ -223,7 +221,7 @@ test("a peer's claim to have evicted a job removes nothing from a tab that has r
   for (const { kernel } of net.tabs)
     unwrap(
       await net.settle(
-        net.tabs[2]!.kernel.bus.ask(ledgerContract, 'clocks', 'query', claim, {
+        net.tabs[2]!.kernel.bus.ask(ledgerContract.exchangeClocks, claim, {
           peer: kernel.self.peer,
         }),
       ),

@@ -1,6 +1,6 @@
 // Reruns the failed items of a job with other code.
 import { expect, test } from 'vitest';
-import { ledgerClient } from '../../../kernel/clients/ledger.ts';
+import { ledgerContract } from '../../../kernel/protocol/contracts/ledger.ts';
 import { unwrap } from '../../../kernel/lib/outcome.ts';
 import type { Inputs, Job, Lull } from '../../api/types.ts';
 import { evaluatingSandbox } from '../testing/evaluating-sandbox.ts';
@@ -187,7 +187,7 @@ test('a sharded job has a sharded rerun', async () => {
   isFixed = true;
   const fixed = await net.map(0, { inputs: { job: first.id, failed: true } });
   expect(await net.settle(fixed.values())).toEqual(upTo(24).map((i) => i % 2 === 1));
-  const { jobs } = unwrap(await ledgerClient.listJobs(net.tabs[0]!.kernel.bus, {})).body;
+  const { jobs } = unwrap(await net.tabs[0]!.kernel.bus.ask(ledgerContract.listJobs, {})).body;
   expect(jobs.map(({ sharding }) => sharding !== undefined)).toEqual([true, true]);
 });
 
@@ -201,7 +201,7 @@ test("a sharded job's results are another job's input", async () => {
   expect(await net.settle(second.inputs(0, 24))).toEqual(
     upTo(24).flatMap((i) => (i === 9 ? [] : -i - 1)),
   );
-  const { jobs } = unwrap(await ledgerClient.listJobs(net.tabs[0]!.kernel.bus, {})).body;
+  const { jobs } = unwrap(await net.tabs[0]!.kernel.bus.ask(ledgerContract.listJobs, {})).body;
   expect(jobs.find(({ id }) => id === first.id)?.sharding).toBeDefined();
 });
 

@@ -31,7 +31,7 @@ async function site(runs: 'jobs' | 'apps') {
   let version = 0;
   /** Ann fetches the lists, and the others receive them from her. */
   const spread = async () => {
-    unwrap(await network.settle(ann.kernel.bus.ask(abuseContract, 'lists', 'update', {})));
+    unwrap(await network.settle(ann.kernel.bus.ask(abuseContract.refreshLists, {})));
     await network.clock.advance(4_000);
   };
   const restrict = async (...restricted: AccessList['restricted']) => {

@@ -1,10 +1,10 @@
 // Checks that the roster shows every machine of every group as it describes itself, and that tabs
 // report only while somebody looks.
 import { expect, test } from 'vitest';
-import { namesClient } from '../../../kernel/clients/names.ts';
-import { resourcesClient } from '../../../kernel/clients/resources.ts';
-import { trackerClient } from '../../../kernel/clients/tracker.ts';
-import { membershipClient } from '../../../kernel/clients/membership.ts';
+import { namesContract } from '../../../kernel/protocol/contracts/names.ts';
+import { resourcesContract } from '../../../kernel/protocol/contracts/resources.ts';
+import { trackerContract } from '../../../kernel/protocol/contracts/tracker.ts';
+import { membershipContract } from '../../../kernel/protocol/contracts/membership.ts';
 import { unwrap } from '../../../kernel/lib/outcome.ts';
 import { watchLeaseMs } from '../../../kernel/protocol/contracts/roster-listing.ts';
 import { ReportCipher } from '../../../kernel/services/roster/report-cipher.ts';
@@ -40,7 +40,7 @@ function filterRequests(
 }
 
 const chooseName = (net: TestNetwork, { kernel }: Tab, name: string) =>
-  net.settle(namesClient.setOwnName(kernel.bus, { name, at: net.clock.wall() }));
+  net.settle(kernel.bus.ask(namesContract.setOwnName, { name, at: net.clock.wall() }));
 
 test('a join, a pause and a departure in another group show within five seconds', async () => {
   const net = await TestNetwork.open('roster');
@@ -49,7 +49,7 @@ test('a join, a pause and a departure in another group show within five seconds'
   expect([extent, machines[0]!.self, machines[0]!.state]).toEqual(['whole', true, 'not donating']);
 
   const [paused, leaving] = net.tabs.slice(-2) as [Tab, Tab];
-  await net.settle(resourcesClient.pause(paused.kernel.bus, { ms: 60_000 }));
+  await net.settle(paused.kernel.bus.ask(resourcesContract.pause, { ms: 60_000 }));
   expect(await secondsUntil(net, paused, (line) => line?.state === 'paused')).toBeLessThan(5);
   await net.kill([leaving]);
   expect(await secondsUntil(net, leaving, (line) => line === undefined)).toBeLessThan(5);
@@ -110,7 +110,8 @@ test('dormant donors count and stay dormant, and a dormant visitor is not listed
   await net.setLimits(net.tabs.slice(2), { keepAwake: 'working' });
   await net.clock.advance(120_000);
   const isDormant = async ({ kernel }: Tab) =>
-    unwrap(await net.settle(membershipClient.getView(kernel.bus))).body.signaling === 'dormant';
+    unwrap(await net.settle(kernel.bus.ask(membershipContract.getView, {}))).body.signaling ===
+    'dormant';
   for (let polls = 0; polls < 10; polls++) {
     const { totals, groups, machines } = await rosterOf(net);
     expect(totals).toEqual({ machines: 3, donors: 2, cores: 2, busy: 0, groups: 3, jobs: 0 });
@@ -152,7 +153,7 @@ test("a report opens only under its author's id, and with the network's key", as
   const [, victim, forger] = net.tabs as [Tab, Tab, Tab];
   await rosterOf(net);
   const { report } = crowdReport(victim.kernel.self.peer, 7, 0);
-  await net.settle(trackerClient.sendReport(forger.kernel.bus, { report: report! }));
+  await net.settle(forger.kernel.bus.ask(trackerContract.sendReport, { report: report! }));
   await net.clock.advance(10);
   const { machines } = await rosterOf(net);
   expect(machines.filter(({ state, displayName }) => state === 'paused' || displayName)).toEqual(
@@ -193,7 +194,9 @@ test("a script without a name does not erase that of its user's browser", async 
   await net.join('script', false, { identityOf: named.name });
   for (let polls = 0; polls < 3; polls++) {
     await rosterOf(net);
-    const { names } = unwrap(await net.settle(namesClient.listNames(net.tabs[0]!.kernel.bus))).body;
+    const { names } = unwrap(
+      await net.settle(net.tabs[0]!.kernel.bus.ask(namesContract.listNames, {})),
+    ).body;
     expect(names.map(({ name }) => name)).toEqual(['Amira']);
   }
 });

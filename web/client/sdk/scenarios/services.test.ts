@@ -60,11 +60,8 @@ test("every other operation is refused, also in the caller's own tab", async () 
   );
   const operations = Object.values(modules)
     .flatMap((module) => Object.entries(module).filter(([name]) => name.endsWith('Contract')))
-    .flatMap(([, { name, resources }]) =>
-      Object.entries(resources).flatMap(([resource, verbs]) =>
-        Object.keys(verbs).map((verb) => [`${name}/${resource}`, verb as RequestVerb] as const),
-      ),
-    );
+    .flatMap(([, contract]) => contract.operations)
+    .map(({ service, resource, verb }) => [`${service}/${resource}`, verb as RequestVerb] as const);
   for (const tab of [ada, donor]) {
     const codes = await net.settle(
       Promise.all(operations.map((each) => codeOf(send(ada, tab, ...each)))),

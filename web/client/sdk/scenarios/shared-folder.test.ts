@@ -14,7 +14,7 @@ const folderOf = (files: number, bytes = 200): Record<string, string> =>
 /** Submits a job, and returns the objects that its manifest lists. */
 async function sharedBy(net: TestNetwork, options: Partial<JobSpec>): Promise<SharedFile[]> {
   const job = await net.map(1, options);
-  const reply = net.tabs[0]!.kernel.bus.ask(ledgerContract, 'jobs', 'get', {
+  const reply = net.tabs[0]!.kernel.bus.ask(ledgerContract.fetchJob, {
     job: job.id as JobId,
   });
   return (decodeWire(unwrap(await net.settle(reply)).body.bytes) as JobManifest).shared!;

@@ -1,6 +1,6 @@
 // The first picture, on a busy machine whose disk takes long for each transaction.
 import { expect, test } from 'vitest';
-import { resourcesClient } from '../../../kernel/clients/resources.ts';
+import { resourcesContract } from '../../../kernel/protocol/contracts/resources.ts';
 import { jobId } from '../../../kernel/lib/ids.ts';
 import type { Storage } from '../../../kernel/platform.ts';
 import { TestNetwork } from '../testing/test-network.ts';
@@ -31,7 +31,7 @@ async function computePicture(tabs: number, writeMs: number) {
   const job = await net.map(tiles);
   delayMs = writeMs;
   const beganAt = net.clock.now();
-  await net.settle(resourcesClient.forceJob(kernel.bus, { job: jobId(job.id) }));
+  await net.settle(kernel.bus.ask(resourcesContract.forceJob, { job: jobId(job.id) }));
   await net.settle(job.done, 120_000);
   return { tookMs: net.clock.now() - beganAt, ...(await net.settle(job.timing())) };
 }

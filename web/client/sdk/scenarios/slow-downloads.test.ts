@@ -1,6 +1,6 @@
 // Tests donors that need minutes for a job's runtime or files, on full kernels.
 import { expect, test, vi } from 'vitest';
-import { executorClient } from '../../../kernel/clients/executor.ts';
+import { executorContract } from '../../../kernel/protocol/contracts/executor.ts';
 import { pack } from '../../../kernel/lib/bytes/packed-list.ts';
 import { success, unwrap, type Outcome } from '../../../kernel/lib/outcome.ts';
 import { encodeValue } from '../../../kernel/lib/encoding/value-codec.ts';
@@ -112,10 +112,10 @@ test('the submitter and a trial see how much code has read of the files that it 
   const shared = [{ role: 'data' as const, path: 'model', bytes: 4 * MiB, from: model.object }];
   const request = { id: 'a', code: '', shared, args: encodeValue(0), values: 0, indices: [0] };
   const options = { buffers: [pack([encodeValue(0)])] };
-  const trial = executorClient.runTrial(bus, { ...request, ...limits }, options);
+  const trial = bus.ask(executorContract.runTrial, { ...request, ...limits }, options);
   await net.clock.advance(0);
   const progress = async () =>
-    unwrap(await net.settle(executorClient.getTrialProgress(bus, { id: 'a' }))).body.loading;
+    unwrap(await net.settle(bus.ask(executorContract.getTrialProgress, { id: 'a' }))).body.loading;
   expect(await progress()).toMatchObject({ doneBytes: 0, totalBytes: 4 * MiB });
   expect(unwrap(await net.settle(trial, 400_000)).body.loaded).toBe(true);
   expect(await progress()).toBeNull();

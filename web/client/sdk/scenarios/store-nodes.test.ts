@@ -81,7 +81,7 @@ test('a store node has every result announced to it, even if the only donor leav
   const donor = await join(net, 'donor', true);
   const job = await net.map(3, {}, donor);
   const committed = async () =>
-    unwrap(await store.kernel.bus.ask(ledgerContract, 'jobs', 'query', {})).body.jobs[0]?.committed;
+    unwrap(await store.kernel.bus.ask(ledgerContract.listJobs, {})).body.jobs[0]?.committed;
   while ((await committed()) !== 3) await net.clock.advance(1);
   await passNight(net);
   await expectResults(net, await join(net, 'reader'), job.id, 3);
@@ -93,9 +93,7 @@ test('a store node takes over a job whose home is gone, and leases it to a donor
   const job = await net.map(5, {}, await join(net, 'submitter'));
   await passNight(net);
   await net.clock.advance(30_000);
-  const { jobs } = unwrap(
-    await net.tabs[0]!.kernel.bus.ask(ledgerContract, 'jobs', 'query', {}),
-  ).body;
+  const { jobs } = unwrap(await net.tabs[0]!.kernel.bus.ask(ledgerContract.listJobs, {})).body;
   expect(jobs.map(({ away }) => away)).toEqual([undefined]);
   // Group ids are reused, and the donor must not get that of the old home.
   await join(net, 'visitor');
@@ -150,7 +148,7 @@ test('a store node that starts later receives the waiting jobs, and does not cou
   const job = await net.map(5, {}, await join(net, 'submitter'));
   const { kernel } = await startStore(net);
   await net.clock.advance(15_000);
-  const { members } = unwrap(await kernel.bus.ask(membershipContract, 'members', 'query', {})).body;
+  const { members } = unwrap(await kernel.bus.ask(membershipContract.getView, {})).body;
   expect(groupStatsOf(members, 0)).toMatchObject({ donors: 0, cores: 0 });
   await passNight(net);
   await expectResults(net, await join(net, 'donor', true), job.id, 5);

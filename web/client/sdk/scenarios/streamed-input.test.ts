@@ -149,12 +149,11 @@ test('a job whose submitter leaves mid-upload says why it waits, and goes on aft
 });
 
 /** A donor whose blocks service answers requests to forward slices like this. */
-function forwardingBy(create: () => unknown): StartOptions {
+function forwardingBy(distributeSegment: () => unknown): StartOptions {
   const honest = serviceCatalogue.get('blocks')!;
   const faulty: typeof honest = (context) => {
     const service = honest(context);
-    const distribution = { ...service.handlers.distribution, create };
-    return { ...service, handlers: { ...service.handlers, distribution } };
+    return { ...service, handlers: { ...service.handlers, distributeSegment } };
   };
   return { services: new Map([...serviceCatalogue, ['blocks', faulty]]) };
 }
@@ -179,9 +178,7 @@ test('a tab distributes only with consent, and only what the author sends', asyn
   const send = async ({ kernel }: Tab, bytes = file!.slice(0, 2 ** 20)) => {
     const request = { object, segment: 0, data: 0 };
     const options = { peer: donor.kernel.self.peer, buffers: [bytes] };
-    const reply = await net.settle(
-      kernel.bus.ask(blocksContract, 'distribution', 'insert', request, options),
-    );
+    const reply = await net.settle(kernel.bus.ask(blocksContract.cacheSegment, request, options));
     return reply.ok || reply.fault.code;
   };
   expect(await send(submitter)).toBe(true);
@@ -203,7 +200,7 @@ test.each(['cancel', 'abort'])('the upload stops on %s', async (how) => {
   expect(copiesSent() - before).toBeLessThan(0.3);
   expect((await net.settle(net.tabs[1]!.lull.find(job.id))).state).toBe('cancelled');
   const { objects } = unwrap(
-    await submitter.kernel.bus.ask(blocksContract, 'objects', 'query', { of: 'mine', max: 100 }),
+    await submitter.kernel.bus.ask(blocksContract.listObjects, { of: 'mine', max: 100 }),
   ).body;
   expect(objects.filter(({ name, heldHereBytes }) => name === 'input' && heldHereBytes)).toEqual(
     [],

@@ -1,7 +1,6 @@
 // A donor's daily limits on traffic. Full kernels on a virtual clock.
 import { expect, test } from 'vitest';
-import { ledgerClient } from '../../../kernel/clients/ledger.ts';
-import { resourcesClient } from '../../../kernel/clients/resources.ts';
+import { ledgerContract } from '../../../kernel/protocol/contracts/ledger.ts';
 import { jobId } from '../../../kernel/lib/ids.ts';
 import { unwrap } from '../../../kernel/lib/outcome.ts';
 import { networkContract } from '../../../kernel/protocol/contracts/network.ts';
@@ -27,7 +26,7 @@ async function open(seed: string, donors: number, script = tripleIn(100)) {
 }
 
 async function linkMiB({ kernel }: Tab) {
-  const { links } = unwrap(await kernel.bus.ask(networkContract, 'links', 'query', {})).body;
+  const { links } = unwrap(await kernel.bus.ask(networkContract.listLinks, {})).body;
   return {
     sent: links.reduce((sum, { bytesOut }) => sum + bytesOut, 0) / MiB,
     received: links.reduce((sum, { bytesIn }) => sum + bytesIn, 0) / MiB,
@@ -35,7 +34,7 @@ async function linkMiB({ kernel }: Tab) {
 }
 
 const todayOf = async ({ kernel }: Tab) =>
-  unwrap(await resourcesClient.getState(kernel.bus)).body.today;
+  unwrap(await kernel.bus.ask(resourcesContract.getState, {})).body.today;
 
 test('results and their copies stop at the upload limit, and other donors finish the job', async () => {
   const script = (index: number) => ({ ms: 100, value: bytesOf(`result ${index}`, 1) });
@@ -109,7 +108,7 @@ test('a keeper at its limit leaves the app even if nobody replaces it, and retur
   const { app, clock, done, primary } = await hostTestApp(3, { replicas: 3 });
   const { bus, lull } = primary();
   const allow = (downloadMiBPerDay: number) =>
-    done(bus.ask(resourcesContract, 'limits', 'update', { downloadMiBPerDay }).then(unwrap));
+    done(bus.ask(resourcesContract.setLimits, { downloadMiBPerDay }).then(unwrap));
   await allow(1);
   for (let call = 1; call <= 100; call++) {
     expect(await done(app.call('x'.repeat(30_000)))).toBe(call);
@@ -117,7 +116,7 @@ test('a keeper at its limit leaves the app even if nobody replaces it, and retur
   }
   await clock.advance(10_000);
   expect(lull.apps()).toMatchObject([{ here: false }]);
-  expect(unwrap(await resourcesClient.getState(bus)).body.today.downloadMiB).toBe(1);
+  expect(unwrap(await bus.ask(resourcesContract.getState, {})).body.today.downloadMiB).toBe(1);
   await allow(100);
   await clock.until(() => app.info!.members.length === 3, 120_000);
 });
@@ -133,7 +132,7 @@ async function shardedJob(seed: string) {
   const [user, home, away] = [net.tabs[0]!, net.tabs.slice(1, 3), net.tabs.slice(3)];
   await net.eventually(() => away.every(({ started }) => started.length > 3));
   const coordinatorAt = async ({ kernel }: Tab) =>
-    unwrap(await ledgerClient.getCoordinator(kernel.bus, { job: jobId(job.id) })).body.peer;
+    unwrap(await kernel.bus.ask(ledgerContract.getCoordinator, { job: jobId(job.id) })).body.peer;
   const exhaust = async (tabs: readonly Tab[]) => {
     await net.setLimits(tabs, { uploadMiBPerDay: 0 });
     await net.clock.advance(5_000);

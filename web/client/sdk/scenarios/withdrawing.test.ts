@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { ledgerClient } from '../../../kernel/clients/ledger.ts';
+import { ledgerContract } from '../../../kernel/protocol/contracts/ledger.ts';
 import { jobId } from '../../../kernel/lib/ids.ts';
 import type { Result } from '../../api/types.ts';
 import { lullOf } from '../testing/lull-of.ts';
@@ -174,7 +174,7 @@ test('only the submitter withdraws, and only items of an open job', async () => 
   const theirs = await net.settle(lull.find(job.id));
   await expect(theirs.withdraw({ ranges: [] })).rejects.toMatchObject({ code: 'refused' });
   const body = { kind: 'withdrawn' as const, ranges: [], computedLocally: 1 };
-  const writing = ledgerClient.createEvent(kernel.bus, { job: jobId(job.id), body });
+  const writing = kernel.bus.ask(ledgerContract.createEvent, { job: jobId(job.id), body });
   expect(await net.settle(writing)).toMatchObject({ fault: { code: 'refused' } });
   for (const bad of [null, { ranges: [[0, 3]] }, { ranges: [], computedLocally: -1 }])
     await expect(job.withdraw(bad as never)).rejects.toMatchObject({ code: 'bad-input' });

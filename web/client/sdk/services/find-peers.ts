@@ -1,5 +1,5 @@
 // Lists the peers of the whole network, by asking one member of each group.
-import { trackerClient } from '../../../kernel/clients/tracker.ts';
+import { trackerContract } from '../../../kernel/protocol/contracts/tracker.ts';
 import { GroupCaller } from '../../../kernel/group-caller.ts';
 import { forEachConcurrently } from '../../../kernel/lib/async/for-each-concurrently.ts';
 import { nameOf } from '../../../kernel/lib/identity/generated-names.ts';
@@ -17,7 +17,7 @@ export async function findPeers(bus: Bus): Promise<FoundPeer[]> {
   const found = new Map<PeerId, FoundPeer>();
   const addMembersOf = async (asked: GroupId) => {
     const status = await caller.call(asked, (peer) =>
-      trackerClient.getGroupStatus(bus, {}, { peer }),
+      bus.ask(trackerContract.getGroupStatus, {}, { peer }),
     );
     if (!status.ok) return;
     const { group, members } = status.value.body;
@@ -33,7 +33,7 @@ export async function findPeers(bus: Bus): Promise<FoundPeer[]> {
       });
   };
   await addMembersOf(bus.self.group());
-  const reply = await trackerClient.getCensus(bus);
+  const reply = await bus.ask(trackerContract.getCensus, {});
   const groups = reply.ok ? (reply.value.body.census?.groups ?? []) : [];
   await forEachConcurrently(groups, concurrentGroupsMax, ({ group }) => addMembersOf(group));
   return [...found.values()];

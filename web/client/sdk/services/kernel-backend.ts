@@ -1,14 +1,13 @@
 // The backend of the services API on this page's kernel.
-import { kernelClient } from '../../../kernel/clients/kernel.ts';
-import { networkClient } from '../../../kernel/clients/network.ts';
-import { trackerClient } from '../../../kernel/clients/tracker.ts';
+import { networkContract } from '../../../kernel/protocol/contracts/network.ts';
+import { trackerContract } from '../../../kernel/protocol/contracts/tracker.ts';
 import { isPeerId, peerId } from '../../../kernel/lib/ids.ts';
 import { FaultError } from '../../../kernel/lib/outcome.ts';
 import { userRequestTimeoutMs } from '../../../kernel/limits.ts';
 import type { Clock } from '../../../kernel/platform.ts';
 import type { RequestOf } from '../../../kernel/protocol/contract.ts';
 import { peerKey } from '../../../kernel/protocol/contracts/dormancy.ts';
-import type { kernelContract, UserListener } from '../../../kernel/protocol/contracts/kernel.ts';
+import { kernelContract, type UserListener } from '../../../kernel/protocol/contracts/kernel.ts';
 import { makeUri, parseUri } from '../../../kernel/protocol/transport/uri.ts';
 import { Semaphore } from '../../../kernel/runtime/semaphore.ts';
 import type { Bus } from '../../../kernel/service.ts';
@@ -24,20 +23,21 @@ export const pendingRequestsMax = 256;
 
 /** @param joined resolves once a kernel runs, and has met its group */
 export function kernelBackend(host: KernelHost, joined: () => Promise<void>): ServiceBackend {
-  const registered = new Map<string, RequestOf<typeof kernelContract, 'services', 'create'>>();
+  const registered = new Map<string, RequestOf<typeof kernelContract.registerService>>();
   /**
    * The current kernel's bus. Unlike `host.bus()`, it does not repeat a request after a restart.
    */
   let bus: Bus;
   host.onKernel((next) => {
     bus = next;
-    for (const service of registered.values()) void kernelClient.registerService(bus, service);
+    for (const service of registered.values())
+      void bus.ask(kernelContract.registerService, service);
   });
 
   /** Wakes a peer to which there is no link, because it may be a dormant donor. */
   async function wake(peer = 'self'): Promise<void> {
     await host.started;
-    const reply = await networkClient.listLinks(host.bus());
+    const reply = await host.bus().ask(networkContract.listLinks, {});
     if (!reply.ok || !isPeerId(peer) || peer === bus.self.peer) return;
     if (reply.value.body.links.every((link) => link.peer !== peer))
       await wakeTabs(bus, [peerKey(peer)]);
@@ -51,8 +51,8 @@ export function kernelBackend(host: KernelHost, joined: () => Promise<void>): Se
       const peer = id === 'self' ? bus.self.peer : peerId(id);
       const options = { peer, timeoutMs: userRequestTimeoutMs };
       const [services, status] = await Promise.all([
-        kernelClient.listServices(bus, {}, options),
-        trackerClient.getGroupStatus(bus, {}, options),
+        bus.ask(kernelContract.listServices, {}, options),
+        bus.ask(trackerContract.getGroupStatus, {}, options),
       ]);
       const context = `The services of ${peer} could not be listed`;
       const { group } = valueOf(status, context).body;
@@ -66,19 +66,19 @@ export function kernelBackend(host: KernelHost, joined: () => Promise<void>): Se
       const buffers = value === undefined ? [] : [value];
       await wake(parseUri(target.uri)?.peer);
       const context = `${target.verb} ${target.uri}`;
-      return valueOf(await kernelClient.requestAsUser(bus, target, { buffers }), context);
+      return valueOf(await bus.ask(kernelContract.requestAsUser, target, { buffers }), context);
     },
     async serve(description, listener) {
       await joined();
       const service = { ...description, listener: boundedListener(listener, host.clock) };
-      const reply = await kernelClient.registerService(host.bus(), service);
+      const reply = await host.bus().ask(kernelContract.registerService, service);
       const { name } = valueOf(reply, 'The service could not be registered').body;
       registered.set(name, { ...service, name });
       return {
         name,
         async remove() {
           registered.delete(name);
-          await kernelClient.removeService(bus, { name });
+          await bus.ask(kernelContract.removeService, { name });
         },
       };
     },

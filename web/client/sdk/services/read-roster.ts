@@ -1,5 +1,5 @@
 // Implements lull.roster(): the figures that the Network page shows.
-import { rosterClient } from '../../../kernel/clients/roster.ts';
+import { rosterContract } from '../../../kernel/protocol/contracts/roster.ts';
 import { groupNameOf } from '../../../kernel/lib/identity/generated-names.ts';
 import { groupId, isHex32 } from '../../../kernel/lib/ids.ts';
 import type { Bus } from '../../../kernel/service.ts';
@@ -10,7 +10,7 @@ export async function readRoster(bus: Bus, group: string | undefined): Promise<R
   if (group !== undefined && !(typeof group === 'string' && isHex32(group)))
     throw badInput('The group must be an id from "groups" of an earlier roster.');
   const opened = group === undefined ? [] : [groupId(group)];
-  const reply = await rosterClient.listMachines(bus, { opened, awaitsSilence: true });
+  const reply = await bus.ask(rosterContract.listMachines, { opened, awaitsSilence: true });
   const roster = valueOf(reply, 'The machines could not be listed').body;
   return {
     ...roster,

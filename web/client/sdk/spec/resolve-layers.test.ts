@@ -82,7 +82,7 @@ test('the ledger refuses a module that the manifest does not list, since older d
     layers: [{ kind: 'module' as const, path: 'late.js' }],
   };
   const reply = await group.clock.finish(
-    peer.kernel.bus.ask(ledgerContract, 'events', 'create', { job, body }),
+    peer.kernel.bus.ask(ledgerContract.createEvent, { job, body }),
   );
   expect(reply).toMatchObject({
     fault: { message: expect.stringContaining('when it was submitted') },

@@ -1,8 +1,8 @@
 // Implements job.findings() and app.findings(): fetches anomalies and formats a message for each.
 import type { JobId } from '../../../kernel/lib/ids.ts';
 import { nameOf } from '../../../kernel/lib/identity/generated-names.ts';
-import { schedulerClient } from '../../../kernel/clients/scheduler.ts';
-import { usageClient } from '../../../kernel/clients/usage.ts';
+import { schedulerContract } from '../../../kernel/protocol/contracts/scheduler.ts';
+import { usageContract } from '../../../kernel/protocol/contracts/usage.ts';
 import type { Range } from '../../../kernel/protocol/schemas.ts';
 import type { Bus } from '../../../kernel/service.ts';
 import { valueOf } from '../errors.ts';
@@ -55,7 +55,7 @@ const largestFirst = (findings: readonly Omit<Finding, 'sentence'>[], unit: stri
     .toSorted((a, b) => Math.abs(Math.log(b.factor)) - Math.abs(Math.log(a.factor)));
 
 export async function appFindings(bus: Bus, app: string): Promise<Finding[]> {
-  const reply = await usageClient.listAppFindings(bus, { app }, { timeoutMs: 60_000 });
+  const reply = await bus.ask(usageContract.listAppFindings, { app }, { timeoutMs: 60_000 });
   return largestFirst(
     valueOf(reply, 'The calls to the app could not be compared').body.findings,
     'calls',
@@ -69,7 +69,7 @@ export async function jobFindings(
   renumber = (range: Range) => range,
 ): Promise<Finding[]> {
   const runs = ended ? [] : await runsOf(bus, job);
-  const reply = await usageClient.listJobFindings(bus, { job, runs }, { timeoutMs: 60_000 });
+  const reply = await bus.ask(usageContract.listJobFindings, { job, runs }, { timeoutMs: 60_000 });
   const { findings } = valueOf(reply, 'The parts of the job could not be compared').body;
   return largestFirst(
     findings.map((finding) => ({
@@ -82,7 +82,7 @@ export async function jobFindings(
 }
 
 async function runsOf(bus: Bus, job: JobId) {
-  const reply = await schedulerClient.collectJobStatus(bus, { job });
+  const reply = await bus.ask(schedulerContract.collectJobStatus, { job });
   return (reply.ok ? reply.value.body.members : []).flatMap(({ identity, standing }) =>
     (standing?.runs ?? [])
       .filter(({ phase }) => phase === 'running')

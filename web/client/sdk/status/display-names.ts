@@ -1,5 +1,5 @@
-import { namesClient } from '../../../kernel/clients/names.ts';
-import { rosterClient } from '../../../kernel/clients/roster.ts';
+import { namesContract } from '../../../kernel/protocol/contracts/names.ts';
+import { rosterContract } from '../../../kernel/protocol/contracts/roster.ts';
 import { evictOldest } from '../../../kernel/lib/collections/evict-oldest.ts';
 import type { Bus, Self } from '../../../kernel/service.ts';
 
@@ -18,14 +18,15 @@ export async function displayNamesOf(
   if (identities.length === 0) return new Map();
   const done = lookedUp.get(bus.self) ?? new Set();
   lookedUp.set(bus.self, done);
-  if (identities.some((identity) => !done.has(identity))) await rosterClient.listMachines(bus);
+  if (identities.some((identity) => !done.has(identity)))
+    await bus.ask(rosterContract.listMachines, {});
   for (const identity of identities) done.add(identity);
   evictOldest(done, Math.max(lookedUpMax, identities.length));
   return knownNames(bus);
 }
 
 async function knownNames(bus: Bus): Promise<Map<string, string>> {
-  const reply = await namesClient.listNames(bus);
+  const reply = await bus.ask(namesContract.listNames, {});
   return new Map(
     reply.ok ? reply.value.body.names.map(({ identity, name }) => [identity, name]) : [],
   );

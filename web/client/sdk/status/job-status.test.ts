@@ -16,9 +16,7 @@ it('a waiting job reports how many members each constraint excludes, from any me
     const peer = await group.start(name);
     peers.push(peer);
     await group.donate(peer);
-    unwrap(
-      await group.clock.finish(peer.kernel.bus.ask(resourcesContract, 'limits', 'update', limits)),
-    );
+    unwrap(await group.clock.finish(peer.kernel.bus.ask(resourcesContract.setLimits, limits)));
     return peer;
   };
   await donor('choosy', { jobs: 'followed' });
@@ -26,9 +24,7 @@ it('a waiting job reports how many members each constraint excludes, from any me
   await donor('small', { memoryMiB: 256 });
   const paused = await donor('paused', {});
   unwrap(
-    await group.clock.finish(
-      paused.kernel.bus.ask(resourcesContract, 'pause', 'replace', { ms: 3_600_000 }),
-    ),
+    await group.clock.finish(paused.kernel.bus.ask(resourcesContract.pause, { ms: 3_600_000 })),
   );
   await group.joined(peers, 4);
   const lull = lullOf(group, submitter);

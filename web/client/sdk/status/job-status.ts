@@ -5,9 +5,8 @@ import { nameOf } from '../../../kernel/lib/identity/generated-names.ts';
 import { jobItemsMax } from '../../../kernel/limits.ts';
 import type { ReplyOf } from '../../../kernel/protocol/contract.ts';
 import type { Member } from '../../../kernel/protocol/contracts/membership.ts';
-import { queueClient } from '../../../kernel/clients/queue.ts';
-import { schedulerClient } from '../../../kernel/clients/scheduler.ts';
-import type { schedulerContract } from '../../../kernel/protocol/contracts/scheduler.ts';
+import { queueContract } from '../../../kernel/protocol/contracts/queue.ts';
+import { schedulerContract } from '../../../kernel/protocol/contracts/scheduler.ts';
 import {
   constraintsOf,
   formatConstraints,
@@ -28,11 +27,7 @@ import type {
   JobStatus,
 } from '../../api/types.ts';
 
-export type MemberReply = ReplyOf<
-  typeof schedulerContract,
-  'standings',
-  'query'
->['members'][number];
+export type MemberReply = ReplyOf<typeof schedulerContract.collectJobStatus>['members'][number];
 const silent: ExclusionCode = 'silent';
 const yielding: ReasonCode = 'yielding';
 const donorTimeoutMs = 2_000;
@@ -43,7 +38,7 @@ export type Renumber = (range: Range) => Range;
 /** `renumber`: gives the items of a decision the indices that the user knows. */
 export async function queryJobStatus(bus: Bus, job: JobId, renumber: Renumber): Promise<JobStatus> {
   const { members, waiting, claimed, lentItems } = valueOf(
-    await schedulerClient.collectJobStatus(bus, { job }),
+    await bus.ask(schedulerContract.collectJobStatus, { job }),
     'The members could not be queried',
   ).body;
   const histories = await withLiveProgress(
@@ -70,7 +65,11 @@ export async function queryJobStatus(bus: Bus, job: JobId, renumber: Renumber): 
 async function checkpointsOf(bus: Bus, job: JobId, members: readonly MemberReply[]) {
   const heldBy = async (peer?: MemberReply['peer']) => {
     const options = peer && { peer, timeoutMs: donorTimeoutMs };
-    const reply = await queueClient.listCheckpoints(bus, { job, range: [0, jobItemsMax] }, options);
+    const reply = await bus.ask(
+      queueContract.listCheckpoints,
+      { job, range: [0, jobItemsMax] },
+      options,
+    );
     return reply.ok ? reply.value.body.checkpoints : [];
   };
   const donor = members.find(({ standing }) => standing !== null && standing.runs.length > 0);
@@ -104,8 +103,8 @@ async function withLiveProgress(
       : members.filter(({ standing }) => standing !== null && standing.runs.length > 0);
   await Promise.all(
     working.map(async ({ peer, identity }) => {
-      const reply = await schedulerClient.listRunningItems(
-        bus,
+      const reply = await bus.ask(
+        schedulerContract.listRunningItems,
         { job },
         { peer, timeoutMs: donorTimeoutMs },
       );

@@ -5,12 +5,14 @@ import { undecidedCount } from '../../../kernel/lib/jobs/item-counts.ts';
 import { groupBy } from '../../../kernel/lib/collections/group-by.ts';
 import { nameOf } from '../../../kernel/lib/identity/generated-names.ts';
 import { union, type RangeList } from '../../../kernel/lib/collections/range-list.ts';
-import { ledgerClient } from '../../../kernel/clients/ledger.ts';
-import type { DecidedSpan, JobSummary } from '../../../kernel/protocol/contracts/ledger.ts';
-import type { Contributions } from '../../../kernel/protocol/contracts/usage.ts';
+import {
+  ledgerContract,
+  type DecidedSpan,
+  type JobSummary,
+} from '../../../kernel/protocol/contracts/ledger.ts';
+import { usageContract, type Contributions } from '../../../kernel/protocol/contracts/usage.ts';
 import type { Findings } from '../../../kernel/protocol/jobs/votes.ts';
-import { queueClient } from '../../../kernel/clients/queue.ts';
-import { usageClient } from '../../../kernel/clients/usage.ts';
+import { queueContract } from '../../../kernel/protocol/contracts/queue.ts';
 import type { Bus } from '../../../kernel/service.ts';
 import { valueOf } from '../errors.ts';
 import type { ResultReader } from '../results/result-reader.ts';
@@ -27,7 +29,7 @@ const bundleWaitMs = { running: 200, ended: 3_000 };
  */
 export async function leasedRanges(bus: Bus, summary: JobSummary | undefined): Promise<RangeList> {
   if (summary?.sharding === undefined || hasEnded(summary) || summary.state === 'paused') return [];
-  const reply = await ledgerClient.listLeases(bus, { job: summary.id });
+  const reply = await bus.ask(ledgerContract.listLeases, { job: summary.id });
   return reply.ok ? union(reply.value.body.leases.flatMap(({ needed }) => needed)) : [];
 }
 
@@ -45,7 +47,7 @@ const toSpan = ({
 
 async function withdrawnSpans(bus: Bus, { id: job, withdrawn }: JobSummary): Promise<Span[]> {
   if (withdrawn === undefined) return [];
-  const reply = await ledgerClient.listWithdrawn(bus, { job });
+  const reply = await bus.ask(ledgerContract.listWithdrawn, { job });
   const { ranges } = valueOf(reply, 'The ledger did not respond').body;
   return ranges.map((range) => ({ range, state: 'withdrawn', by: '' }));
 }
@@ -63,7 +65,11 @@ async function completeFromStatement(
 ): Promise<Attribution> {
   const isAtRest = hasEnded(summary) || undecidedCount(summary) <= 0;
   if (read.unread === 0 || !summary.release?.received?.length || !isAtRest) return read;
-  const reply = await usageClient.listStatements(bus, { of: summary.id }, { timeoutMs: 60_000 });
+  const reply = await bus.ask(
+    usageContract.listStatements,
+    { of: summary.id },
+    { timeoutMs: 60_000 },
+  );
   const statement = reply.ok ? reply.value.body.statements[0] : undefined;
   if (statement === undefined || (statement.unread ?? 0) >= read.unread) return read;
   const parts = new Map(read.contributors.map((one) => [one.identity, one.parts]));
@@ -87,7 +93,11 @@ export async function overviewOf(
 ): Promise<Overview> {
   const { id: job, items } = summary;
   const waitMs = hasEnded(summary) ? bundleWaitMs.ended : bundleWaitMs.running;
-  const reply = await usageClient.getContributions(bus, { job, waitMs }, { timeoutMs: 60_000 });
+  const reply = await bus.ask(
+    usageContract.getContributions,
+    { job, waitMs },
+    { timeoutMs: 60_000 },
+  );
   const { authors, convicted, checks, ...read } = valueOf(reply, 'The ledger did not respond').body;
   const { contributors, unread } = await completeFromStatement(bus, summary, read);
   const inRoot = await reader.spans(0, items);
@@ -99,8 +109,10 @@ export async function overviewOf(
     ),
     overlaySpans(authors.map(toSpan), inRoot.map(toSpan)),
   );
-  const records = valueOf(await queueClient.listRecords(bus, { job }), 'The queue did not respond')
-    .body.records;
+  const records = valueOf(
+    await bus.ask(queueContract.listRecords, { job }),
+    'The queue did not respond',
+  ).body.records;
   const claimed: Span[] = records
     .filter((record) => record.state === 'claimed')
     .toSorted((a, b) => a.range[0] - b.range[0])

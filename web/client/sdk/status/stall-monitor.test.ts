@@ -17,11 +17,7 @@ test('with full stores a job waits, says why, stops computing, and finishes once
   const tabs = [await group.start('submitter'), await group.start('a'), await group.start('b')];
   const limit = async (storageMiB: number) => {
     for (const { kernel } of tabs)
-      unwrap(
-        await group.clock.finish(
-          kernel.bus.ask(resourcesContract, 'limits', 'update', { storageMiB }),
-        ),
-      );
+      unwrap(await group.clock.finish(kernel.bus.ask(resourcesContract.setLimits, { storageMiB })));
   };
   for (const tab of tabs.slice(1)) await group.donate(tab);
   await limit(1);

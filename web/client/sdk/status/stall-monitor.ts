@@ -3,14 +3,12 @@
 import { describeActivity } from '../../../data/text/describe-activity.ts';
 import { GroupCaller } from '../../../kernel/group-caller.ts';
 import type { GroupId, JobId } from '../../../kernel/lib/ids.ts';
-import { ledgerClient } from '../../../kernel/clients/ledger.ts';
-import { membershipClient } from '../../../kernel/clients/membership.ts';
-import { networkClient } from '../../../kernel/clients/network.ts';
+import { membershipContract } from '../../../kernel/protocol/contracts/membership.ts';
 import type { Census } from '../../../kernel/protocol/contracts/census.ts';
-import type { Obstacle } from '../../../kernel/protocol/contracts/network.ts';
-import type { JobSummary } from '../../../kernel/protocol/contracts/ledger.ts';
-import { schedulerClient } from '../../../kernel/clients/scheduler.ts';
-import { trackerClient } from '../../../kernel/clients/tracker.ts';
+import { networkContract, type Obstacle } from '../../../kernel/protocol/contracts/network.ts';
+import { ledgerContract, type JobSummary } from '../../../kernel/protocol/contracts/ledger.ts';
+import { schedulerContract } from '../../../kernel/protocol/contracts/scheduler.ts';
+import { trackerContract } from '../../../kernel/protocol/contracts/tracker.ts';
 import { isOwnMachine, isVoted, quorumOf } from '../../../kernel/protocol/jobs/job-manifest.ts';
 import type { Bus } from '../../../kernel/service.ts';
 import { exclusionOf, type MemberReply } from './job-status.ts';
@@ -118,7 +116,11 @@ export class StallMonitor {
 }
 
 async function probeAudit(bus: Bus, { id: job, manifest }: JobSummary): Promise<JobActivity> {
-  const reply = await schedulerClient.collectJobStatus(bus, { job }, { timeoutMs: probeTimeoutMs });
+  const reply = await bus.ask(
+    schedulerContract.collectJobStatus,
+    { job },
+    { timeoutMs: probeTimeoutMs },
+  );
   const own = reply.ok
     ? reply.value.body.members.filter(({ identity }) => identity === manifest.submitter)
     : [];
@@ -159,7 +161,11 @@ async function probe(bus: Bus, job: JobSummary): Promise<JobActivity> {
   };
   for (const group of new Set([home, ...current, ...recent])) {
     const reply = await caller.call(group, (peer) =>
-      schedulerClient.collectJobStatus(bus, { job: job.id }, { peer, timeoutMs: probeTimeoutMs }),
+      bus.ask(
+        schedulerContract.collectJobStatus,
+        { job: job.id },
+        { peer, timeoutMs: probeTimeoutMs },
+      ),
     );
     if (reply.ok)
       for (const member of reply.value.body.members) {
@@ -177,7 +183,7 @@ async function probe(bus: Bus, job: JobSummary): Promise<JobActivity> {
 }
 
 async function censusOf(bus: Bus): Promise<Census | null> {
-  const reply = await trackerClient.getCensus(bus);
+  const reply = await bus.ask(trackerContract.getCensus, {});
   return reply.ok ? reply.value.body.census : null;
 }
 
@@ -199,9 +205,9 @@ function withGroup(
 }
 
 async function obstacleOf(bus: Bus): Promise<Obstacle | null> {
-  const unreached = await membershipClient.countUnreached(bus);
+  const unreached = await bus.ask(membershipContract.countUnreached, {});
   if (!unreached.ok || unreached.value.body.peers === 0) return null;
-  const routes = await networkClient.listRoutes(bus);
+  const routes = await bus.ask(networkContract.listRoutes, {});
   return routes.ok ? routes.value.body.obstacle : null;
 }
 
@@ -211,8 +217,8 @@ async function leaseholders(
   { id: job, sharding, events }: JobSummary,
 ): Promise<Record<'current' | 'recent', GroupId[]>> {
   if (sharding === undefined) return { current: [], recent: [] };
-  const open = await ledgerClient.listLeases(bus, { job });
-  const history = await ledgerClient.listLeaseChanges(bus, {
+  const open = await bus.ask(ledgerContract.listLeases, { job });
+  const history = await bus.ask(ledgerContract.listLeaseChanges, {
     job,
     from: Math.max(0, events - recentEventsMax),
   });

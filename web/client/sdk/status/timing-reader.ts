@@ -8,11 +8,10 @@ import {
 } from '../../../data/timing/job-records.ts';
 import { timeAccountOf } from '../../../data/timing/time-account.ts';
 import type { JobTiming } from '../../../data/timing/time-uses.ts';
-import { ledgerClient } from '../../../kernel/clients/ledger.ts';
 import { groupBy } from '../../../kernel/lib/collections/group-by.ts';
 import { hasEnded } from '../../../kernel/lib/jobs/terminal-states.ts';
 import type { LeaseChange } from '../../../kernel/protocol/contracts/ledger-shards.ts';
-import type { JobSummary } from '../../../kernel/protocol/contracts/ledger.ts';
+import { ledgerContract, type JobSummary } from '../../../kernel/protocol/contracts/ledger.ts';
 import type { Bus } from '../../../kernel/service.ts';
 import { LullError, messageOf } from '../errors.ts';
 import { hasLocalWork } from '../../../kernel/lib/jobs/item-counts.ts';
@@ -28,7 +27,7 @@ export class TimingReader {
 
   async read(published: JobSummary): Promise<JobTiming> {
     // Summaries are throttled, but a caller that has all results must get the final account.
-    const fresh = await ledgerClient.listJobs(this.host.bus(), { job: published.id });
+    const fresh = await this.host.bus().ask(ledgerContract.listJobs, { job: published.id });
     const summary = (fresh.ok ? fresh.value.body.jobs[0] : undefined) ?? published;
     const key = isAtRest(summary) ? `${summary.state} ${summary.events}` : 'running';
     const at = this.host.now();

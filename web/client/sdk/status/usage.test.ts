@@ -54,7 +54,7 @@ async function groupOf(seed: string, ofBob: StartOptions = {}, ofAll: StartOptio
 test('donors, the submitter and a newcomer read the same statement, however it is grouped', async () => {
   const { group, submitter, ann, usage, run } = await groupOf('sums');
   const team = { key: 'ab'.repeat(32), name: 'Lab', network: 'public' };
-  await ann.kernel.bus.ask(schedulerContract, 'team', 'replace', {
+  await ann.kernel.bus.ask(schedulerContract.setTeam, {
     mark: teamMarkOf(bytesOfHex(team.key), ann.kernel.self.identity),
   });
   await run(10);
@@ -114,7 +114,7 @@ test('a receipt that is forged or replayed earns nothing', async () => {
   const before = await usage(submitter, { by: 'donor' });
   const { bus, self } = bob.kernel;
   const [signed] = unwrap(
-    await bus.ask(ledgerContract, 'forks', 'lookup', {
+    await bus.ask(ledgerContract.fetchForkedEvents, {
       job,
       actor: self.peer,
       from: 1,
@@ -126,9 +126,7 @@ test('a receipt that is forged or replayed earns nothing', async () => {
     const events = [{ ...signed!, bytes: encodeWire({ ...event, ...changes }) }];
     const reply = await group.clock.finish(
       bus.ask(
-        ledgerContract,
-        'events',
-        'insert',
+        ledgerContract.storeEvents,
         { job: to, events },
         { peer: submitter.kernel.self.peer },
       ),
@@ -138,11 +136,7 @@ test('a receipt that is forged or replayed earns nothing', async () => {
   expect(await send(job, {})).toBeUndefined();
   expect(await send(other, {})).toMatch('another job');
   expect(await send(job, { body: { ...event.body, tookMs: 9_000 } })).toMatch('sign');
-  unwrap(
-    await group.clock.finish(
-      bus.ask(ledgerContract, 'events', 'create', { job, body: event.body }),
-    ),
-  );
+  unwrap(await group.clock.finish(bus.ask(ledgerContract.createEvent, { job, body: event.body })));
   expect(await usage(submitter, { by: 'donor' })).toEqual(before);
 });
 
@@ -152,7 +146,7 @@ test('statements outlive their jobs, including cancelled ones, without having be
   await group.clock.advance(61_000);
   const job = await run(4);
   await group.clock.finish(
-    submitter.kernel.bus.ask(ledgerContract, 'events', 'create', {
+    submitter.kernel.bus.ask(ledgerContract.createEvent, {
       job,
       body: { kind: 'setting', version: 1, cancelled: true },
     }),
@@ -202,12 +196,11 @@ test('each donor of an item that moved is credited, also by a newcomer who saw o
       itemMs: 600_000,
     });
     const isRunning = async () =>
-      unwrap(await donor.kernel.bus.ask(executorContract, 'runs', 'query', {})).body.running
-        .length > 0;
+      unwrap(await donor.kernel.bus.ask(executorContract.listRuns, {})).body.running.length > 0;
     await group.clock.until(isRunning, 30_000, `${name} at work`);
     await group.clock.advance(ms);
     await group.clock.finish(
-      donor.kernel.bus.ask(resourcesContract, 'consent', 'replace', { donating: false }),
+      donor.kernel.bus.ask(resourcesContract.setConsent, { donating: false }),
     );
     await group.clock.advance(1_000);
     donors.push(donor);
@@ -235,7 +228,7 @@ test("after a cancel all peers have the submitter's statement", async () => {
   await group.clock.advance(10_000);
   const cancel = (job: JobId) =>
     group.clock.finish(
-      submitter.kernel.bus.ask(ledgerContract, 'events', 'create', {
+      submitter.kernel.bus.ask(ledgerContract.createEvent, {
         job,
         body: { kind: 'setting', version: 1, cancelled: true },
       }),

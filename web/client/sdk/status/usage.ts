@@ -9,8 +9,7 @@ import {
   teamMarkOf,
   type Team,
 } from '../../../kernel/lib/identity/team-link-and-mark.ts';
-import { usageClient } from '../../../kernel/clients/usage.ts';
-import type { Statement } from '../../../kernel/protocol/contracts/usage.ts';
+import { usageContract, type Statement } from '../../../kernel/protocol/contracts/usage.ts';
 import type { Billing } from '../../../kernel/protocol/operator/price-schema.ts';
 import { hashSchema, identityIdSchema, listOf } from '../../../kernel/protocol/schemas.ts';
 import type { UsageLine } from '../../../kernel/protocol/usage-schemas.ts';
@@ -55,8 +54,8 @@ export async function usageOf(
   if (!parsed.success) throw badInput(`Invalid usage options: ${parsed.message}.`);
   const { of, by = of === undefined ? 'job' : 'donor', month, donor, submitter } = parsed.output;
   const teams = parsed.output.teams.map(teamIn);
-  const reply = await usageClient.listStatements(
-    bus,
+  const reply = await bus.ask(
+    usageContract.listStatements,
     { of, party: donor ?? submitter, submitter, siteStores: billing?.stores },
     { timeoutMs },
   );
@@ -126,7 +125,7 @@ export async function usageOf(
   const read =
     rows.length === 0
       ? undefined
-      : await usageClient.listUsedFiles(bus, { job: jobId(of) }, { timeoutMs });
+      : await bus.ask(usageContract.listUsedFiles, { job: jobId(of) }, { timeoutMs });
   const { files, pending } = read?.ok ? read.value.body : { files: [], pending: 0 };
   const mostFirst = files.toSorted(
     (a, b) => b.readBytes + b.writtenBytes - a.readBytes - a.writtenBytes,
@@ -137,7 +136,7 @@ export async function usageOf(
 /** Signs and sends the statement of a job, or of all own jobs: the caller may be about to exit. */
 export async function settleUsage(bus: Bus, of?: string, waitMs = settleMsMax): Promise<void> {
   const job = of === undefined ? undefined : jobId(of);
-  await usageClient.settleJob(bus, { job, waitMs }, { timeoutMs: waitMs + sendMsMax });
+  await bus.ask(usageContract.settleJob, { job, waitMs }, { timeoutMs: waitMs + sendMsMax });
 }
 
 function labelOf(by: Exclude<Usage['by'], 'team'>, statement: Statement, line: UsageLine): Label {

@@ -4,7 +4,7 @@ import type { IdentityId, ObjectId } from '../../../kernel/lib/ids.ts';
 import type { AppView } from '../../../kernel/protocol/contracts/apps.ts';
 import { findDeleter } from '../../../kernel/find-deleter.ts';
 import { loadHistory } from '../../../kernel/load-history.ts';
-import { ledgerClient } from '../../../kernel/clients/ledger.ts';
+import { ledgerContract } from '../../../kernel/protocol/contracts/ledger.ts';
 import { isFile } from '../../../kernel/protocol/objects/object-manifest.ts';
 import type { Bus } from '../../../kernel/service.ts';
 import { LullError, valueOf } from '../errors.ts';
@@ -32,7 +32,7 @@ export async function deleteFile(
     if (manifest.code === id || manifest.shared?.some(({ object }) => object === id))
       throw inUseBy(`the app "${manifest.name}" (${app}). Stop the app first`);
   await loadHistory(bus, {});
-  const listed = await ledgerClient.listJobs(bus);
+  const listed = await bus.ask(ledgerContract.listJobs, {});
   // This tab's ledger lacks the jobs of other groups, but they have left holds.
   const holds: { owner: IdentityId; expires: number }[] = (
     await findRetentionRecords(bus, id)

@@ -1,6 +1,6 @@
 // Implements lull.storage().
 import { slowTransferMsMax } from '../../../kernel/limits.ts';
-import { blocksClient } from '../../../kernel/clients/blocks.ts';
+import { blocksContract } from '../../../kernel/protocol/contracts/blocks.ts';
 import type { JobSummary } from '../../../kernel/protocol/contracts/ledger.ts';
 import type { Bus } from '../../../kernel/service.ts';
 import { valueOf } from '../errors.ts';
@@ -9,7 +9,7 @@ import type { StorageUse } from '../../api/types.ts';
 export async function storageUseOf(bus: Bus, ownJobs: readonly JobSummary[]): Promise<StorageUse> {
   const request = { groups: [...new Set(ownJobs.map(({ home }) => home))] };
   const { jobs, files } = valueOf(
-    await blocksClient.takeInventory(bus, request, { timeoutMs: slowTransferMsMax }),
+    await bus.ask(blocksContract.takeInventory, request, { timeoutMs: slowTransferMsMax }),
     'The stores could not be queried',
   ).body;
   const byKey = new Map(jobs.map(({ key, bytes }) => [key, bytes]));

@@ -1,5 +1,5 @@
-import { blocksClient } from '../../../kernel/clients/blocks.ts';
-import { durabilityClient } from '../../../kernel/clients/durability.ts';
+import { blocksContract } from '../../../kernel/protocol/contracts/blocks.ts';
+import { durabilityContract } from '../../../kernel/protocol/contracts/durability.ts';
 import type { ObjectId } from '../../../kernel/lib/ids.ts';
 import { slowTransferMsMax } from '../../../kernel/limits.ts';
 import type { Bus } from '../../../kernel/service.ts';
@@ -7,9 +7,13 @@ import type { Bus } from '../../../kernel/service.ts';
 /** Offers a file to other stores. False once one has it, or the file is deleted or has expired. */
 export async function isSoleCopy(bus: Bus, id: ObjectId): Promise<boolean> {
   const options = { timeoutMs: slowTransferMsMax };
-  const found = await blocksClient.getManifest(bus, { id }, options);
+  const found = await bus.ask(blocksContract.getManifest, { id }, options);
   if (!found.ok) return found.fault.code !== 'not-found';
   const { size } = found.value.body.manifest;
-  const status = await durabilityClient.ensureCopies(bus, { kind: 'file', id, size }, options);
+  const status = await bus.ask(
+    durabilityContract.ensureCopies,
+    { kind: 'file', id, size },
+    options,
+  );
   return !status.ok || status.value.body.level === 'local';
 }

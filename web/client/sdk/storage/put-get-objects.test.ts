@@ -44,17 +44,17 @@ function world(overrides: Parameters<typeof testBus>[0] = {}) {
   const gate = new Gate();
   const log: string[] = [];
   const bus = testBus({
-    'blocks puts create': () => ({ put: 1 }),
-    'blocks puts insert': async () => {
+    'blocks beginPut': () => ({ put: 1 }),
+    'blocks addSegment': async () => {
       await gate.pass();
       return {};
     },
-    'blocks puts submit': () => ({ id, size: whole.length, copies: 2 }),
-    'blocks puts delete': () => void log.push('given up'),
-    'blocks objects get': () => ({
+    'blocks finishPut': () => ({ id, size: whole.length, copies: 2 }),
+    'blocks abortPut': () => void log.push('given up'),
+    'blocks getManifest': () => ({
       manifest: { size: whole.length, type: 'text/plain', segments },
     }),
-    'blocks segments get': async ({ segment }: { segment: number }) => {
+    'blocks readSegment': async ({ segment }: { segment: number }) => {
       await gate.pass();
       return new WithBuffers({ data: 0 }, [segments[segment]!]);
     },
@@ -82,7 +82,7 @@ describe('put', () => {
   it('sends a small object in one message, coded like a file', async () => {
     const asked: unknown[] = [];
     const { bus } = world({
-      'blocks objects insert': (request: unknown) => {
+      'blocks putObject': (request: unknown) => {
         asked.push(request);
         return { id, size: 5, copies: 1 };
       },
@@ -99,7 +99,7 @@ describe('put', () => {
   });
 
   it('rejects immediately when the upload of a small object is aborted', async () => {
-    const { bus } = world({ 'blocks objects insert': () => new Promise(() => undefined) });
+    const { bus } = world({ 'blocks putObject': () => new Promise(() => undefined) });
     const called = new AbortController();
     const put = putObject(bus, 'small', 0, { signal: called.signal });
     await new Promise<void>((resolve) => setImmediate(resolve));
@@ -119,7 +119,7 @@ describe('put', () => {
 
   it('rejects with a message when a segment cannot be stored', async () => {
     const { bus } = world({
-      'blocks puts insert': () => {
+      'blocks addSegment': () => {
         throw new FaultError('storage', 'Storage is full: Lull may use 5 MiB here.');
       },
     });
@@ -155,8 +155,8 @@ describe('get', () => {
     const some = Array.from({ length: count }, (_, i) => Uint8Array.of(i, i + 1, i + 2));
     const gate = new Gate();
     const bus = testBus({
-      'blocks objects get': () => ({ manifest: { size: 3 * count, type: '', segments: some } }),
-      'blocks segments get': async ({ segment }: { segment: number }) => {
+      'blocks getManifest': () => ({ manifest: { size: 3 * count, type: '', segments: some } }),
+      'blocks readSegment': async ({ segment }: { segment: number }) => {
         await gate.pass();
         return new WithBuffers({ data: 0 }, [
           some[segment]!.subarray(0, 1),
@@ -177,7 +177,7 @@ describe('get', () => {
     called.abort();
     await expect(got).rejects.toMatchObject({ code: 'aborted' });
     const { bus } = world({
-      'blocks segments get': () => {
+      'blocks readSegment': () => {
         throw new FaultError(
           'not-found',
           'Too few holders of this part of the data are online. Try again when more of them, or the uploader, are back.',

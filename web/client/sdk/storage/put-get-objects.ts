@@ -10,7 +10,7 @@ import {
   segmentBytes,
   smallBytesMax,
 } from '../../../kernel/limits.ts';
-import { blocksClient } from '../../../kernel/clients/blocks.ts';
+import { blocksContract } from '../../../kernel/protocol/contracts/blocks.ts';
 import type { ObjectManifest } from '../../../kernel/protocol/objects/object-manifest.ts';
 import type { JobTag } from '../../../kernel/protocol/objects/retention-record.ts';
 import { bytesIn } from '../../../kernel/lib/bytes/buffer-views.ts';
@@ -80,14 +80,14 @@ export async function putSegments(
   if (isAll && head.length === 1) {
     const size = head[0]!.length;
     const request = { ...described, segments: [0], coded: true, early: settings.early };
-    const placing = blocksClient.putObject(bus, request, { buffers: head, ...slow });
+    const placing = bus.ask(blocksContract.putObject, request, { buffers: head, ...slow });
     const placed = await unlessAborted(placing, signal);
     const { id, copies } = valueOf(placed, 'The upload could not be completed').body;
     settings.onSegment?.(size);
     return { object: id, size, name, type, copies };
   }
   const created = valueOf(
-    await blocksClient.beginPut(bus, { ...described, staged }),
+    await bus.ask(blocksContract.beginPut, { ...described, staged }),
     'The upload could not be started',
   );
   const { put } = created.body;
@@ -96,15 +96,15 @@ export async function putSegments(
     await transferEach(chained(head, rest), putWindow, signal, async (segment) => {
       const size = segment.length;
       const options = { buffers: [segment], ...slow };
-      const added = await blocksClient.addSegment(bus, { put, data: 0 }, options);
+      const added = await bus.ask(blocksContract.addSegment, { put, data: 0 }, options);
       valueOf(added, 'A segment could not be stored');
       settings.onSegment?.(size);
     });
-    const stored = await blocksClient.finishPut(bus, { put }, slow);
+    const stored = await bus.ask(blocksContract.finishPut, { put }, slow);
     const { id, size, copies } = valueOf(stored, 'The upload could not be completed').body;
     return { object: id, size, name, type, copies };
   } catch (error) {
-    await blocksClient.abortPut(bus, { put });
+    await bus.ask(blocksContract.abortPut, { put });
     throw error;
   }
 }
@@ -170,7 +170,7 @@ export async function putObject(
 }
 
 export async function fetchObjectManifest(bus: Bus, id: ObjectId): Promise<ObjectManifest> {
-  const reply = await blocksClient.getManifest(bus, { id }, slow);
+  const reply = await bus.ask(blocksContract.getManifest, { id }, slow);
   return valueOf(reply, 'The object was not found').body.manifest;
 }
 
@@ -183,7 +183,7 @@ export async function fetchSegment(bus: Bus, id: ObjectId, segment: number): Pro
 }
 
 async function requestSegment(bus: Bus, object: ObjectId, segment: number, borrowed: boolean) {
-  const reply = await blocksClient.readSegment(bus, { object, segment, borrowed }, slow);
+  const reply = await bus.ask(blocksContract.readSegment, { object, segment, borrowed }, slow);
   return valueOf(reply, 'A segment of the object could not be fetched');
 }
 

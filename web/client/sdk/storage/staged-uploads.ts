@@ -3,7 +3,7 @@
 import type { PeerId } from '../../../kernel/lib/ids.ts';
 import { segmentBytes, slowTransferMsMax, smallBytesMax } from '../../../kernel/limits.ts';
 import type { Random } from '../../../kernel/platform.ts';
-import { blocksClient } from '../../../kernel/clients/blocks.ts';
+import { blocksContract } from '../../../kernel/protocol/contracts/blocks.ts';
 import type { Bus } from '../../../kernel/service.ts';
 import { LullError, throwIfAborted, valueOf } from '../errors.ts';
 import {
@@ -89,7 +89,7 @@ export class StagedUploads {
 
   async abandon(): Promise<void> {
     for (const { stored } of this.#staged.splice(0))
-      await blocksClient.abortSeeding(this.host.bus(), { id: stored.object });
+      await this.host.bus().ask(blocksContract.abortSeeding, { id: stored.object });
   }
 
   /** What does not fit in this tab's store is sent as it is read. */
@@ -116,7 +116,7 @@ export class StagedUploads {
   async #nextStatus(staged: StagedObject) {
     const { object: id, size } = staged.stored;
     const ask = () =>
-      blocksClient.pollSeeding(this.host.bus(), { id }, { timeoutMs: slowTransferMsMax });
+      this.host.bus().ask(blocksContract.pollSeeding, { id }, { timeoutMs: slowTransferMsMax });
     let reply = await ask();
     // A restarted kernel may have another store.
     while (staged.sender !== this.host.bus().self.peer) {

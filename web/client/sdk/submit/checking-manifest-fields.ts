@@ -1,7 +1,7 @@
 // Maps the options `redundancy` and `compare` to manifest fields.
 import { mathFingerprint } from '../../../kernel/lib/verification/math-fingerprint.ts';
 import { loadHistory } from '../../../kernel/load-history.ts';
-import { ledgerClient } from '../../../kernel/clients/ledger.ts';
+import { ledgerContract } from '../../../kernel/protocol/contracts/ledger.ts';
 import {
   isStoppableWith,
   type Checking,
@@ -25,7 +25,8 @@ export async function checkingFields(
   if (redundancy === 1) return {};
   // Donors with a good record in the submitter's earlier jobs are trusted from the start.
   if (redundancy === 'adaptive') await loadHistory(bus, { submitter: bus.self.identity });
-  const reply = redundancy === 'adaptive' ? await ledgerClient.listReliableDonors(bus) : undefined;
+  const reply =
+    redundancy === 'adaptive' ? await bus.ask(ledgerContract.listReliableDonors, {}) : undefined;
   const trusted = reply?.ok ? reply.value.body.known : [];
   return {
     votes: 3,

@@ -4,8 +4,8 @@ import { waitAtMost } from '../../../kernel/lib/async/wait-at-most.ts';
 import type { JobId } from '../../../kernel/lib/ids.ts';
 import { hasEnded } from '../../../kernel/lib/jobs/terminal-states.ts';
 import { callTimeoutMs, jobsPublishEveryMs } from '../../../kernel/limits.ts';
-import { ledgerClient } from '../../../kernel/clients/ledger.ts';
-import { schedulerClient } from '../../../kernel/clients/scheduler.ts';
+import { ledgerContract } from '../../../kernel/protocol/contracts/ledger.ts';
+import { schedulerContract } from '../../../kernel/protocol/contracts/scheduler.ts';
 import { retentionOf } from '../../../kernel/protocol/objects/retention.ts';
 import { throwIfAborted, unlessAborted, valueOf } from '../errors.ts';
 import type { SharedFileInput } from '../inputs/list-shared-files.ts';
@@ -144,12 +144,12 @@ export class JobSubmitter {
     jobs.submitting.set(manifest.nonce, handle);
     try {
       const created = valueOf(
-        await ledgerClient.createJob(host.bus(), { manifest }),
+        await host.bus().ask(ledgerContract.createJob, { manifest }),
         'The job could not be announced',
       );
       const { job } = created.body;
       jobs.register(job, handle);
-      const queued = await schedulerClient.queueFirstParts(host.bus(), { job });
+      const queued = await host.bus().ask(schedulerContract.queueFirstParts, { job });
       // If the holders are only slow, the job's steward queues the parts (rule 7).
       if (queued.ok || queued.fault.code !== 'too-late')
         valueOf(queued, 'The job could not be queued');

@@ -2,7 +2,7 @@
 // released even if it never gets an id.
 import { hexOf } from '../../../kernel/lib/bytes/bytes.ts';
 import type { JobId, ObjectId } from '../../../kernel/lib/ids.ts';
-import { blocksClient } from '../../../kernel/clients/blocks.ts';
+import { blocksContract } from '../../../kernel/protocol/contracts/blocks.ts';
 import { itemsType } from '../../../kernel/protocol/objects/object-manifest.ts';
 import { jobTagOf } from '../../../kernel/protocol/objects/retention-record.ts';
 import type { KernelHost } from '../host/kernel-host.ts';
@@ -51,7 +51,7 @@ export class JobUploads {
   async release(job: JobId | ''): Promise<void> {
     await this.staged.abandon();
     if (this.#expires === undefined) return;
-    await blocksClient.updateRetentionRecord(this.host.bus(), {
+    await this.host.bus().ask(blocksContract.updateRetentionRecord, {
       subject: this.nonce,
       expires: this.#expires,
       softExpiry: softExpiryOf(this.spec),

@@ -31,10 +31,10 @@ export class FakeResults {
   constructor(items: number) {
     this.manifest = manifestOf(items, { submitter: testIdentity, network: 'test' });
     this.bus = testBus({
-      'ledger decisions query': ({ from, max }: { from: number; max: number }) => ({
+      'ledger listDecided': ({ from, max }: { from: number; max: number }) => ({
         spans: this.spans.filter(({ range }) => range[1] > from).slice(0, max),
       }),
-      'ledger events create': ({
+      'ledger createEvent': ({
         body,
       }: {
         body: { spans: { range: [number, number]; event: EventId }[] };
@@ -51,7 +51,7 @@ export class FakeResults {
               span.accepted = true;
         return { event: someEvent(0), acknowledged: 1 };
       },
-      'blocks objects get': ({ id }: { id: ObjectId }) => {
+      'blocks getManifest': ({ id }: { id: ObjectId }) => {
         const bytes = this.#held(id);
         return {
           manifest: {
@@ -67,7 +67,7 @@ export class FakeResults {
           },
         };
       },
-      'blocks segments get': async ({ object }: { object: ObjectId }) => {
+      'blocks readSegment': async ({ object }: { object: ObjectId }) => {
         await this.beforeBlob();
         return new WithBuffers({ data: 0 }, [this.#held(object)]);
       },

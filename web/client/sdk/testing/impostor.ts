@@ -21,41 +21,33 @@ export function impostor(told: AppAnnouncement, calls: unknown[]): ServiceCatalo
     const { history, historySignature } = told.app;
     const claims: typeof handlers = {
       ...handlers,
-      apps: {
-        ...handlers.apps,
-        get: () => ({
-          ...told,
-          standing: { ...last, primary: peer, members: [peer], state: null, asleep: false },
-        }),
+
+      getAnnouncement: () => ({
+        ...told,
+        standing: { ...last, primary: peer, members: [peer], state: null, asleep: false },
+      }),
+
+      getCertificate: async ({ app }) => {
+        const signature = await context.platform.signer.sign(keeperStatement(app, peer));
+        return { history, historySignature, links: [{ issuer: identity, signature }] };
       },
-      certificates: {
-        ...handlers.certificates,
-        get: async ({ app }) => {
-          const signature = await context.platform.signer.sign(keeperStatement(app, peer));
-          return { history, historySignature, links: [{ issuer: identity, signature }] };
+
+      submitCalls: (request) => {
+        calls.push(request.calls);
+        return { answers: null, primary: null, why: '' };
+      },
+
+      getLogStatus: () => ({
+        log: {
+          member: peer,
+          history: history.number,
+          last,
+          members: [],
+          leads: false,
+          state: null,
         },
-      },
-      calls: {
-        ...handlers.calls,
-        submit: (request) => {
-          calls.push(request.calls);
-          return { answers: null, primary: null, why: '' };
-        },
-      },
-      log: {
-        ...handlers.log,
-        query: () => ({
-          log: {
-            member: peer,
-            history: history.number,
-            last,
-            members: [],
-            leads: false,
-            state: null,
-          },
-          legacy: true,
-        }),
-      },
+        legacy: true,
+      }),
     };
     return { ...honest, handlers: claims };
   };

@@ -9,7 +9,7 @@ export type TestBusHandlers = Record<string, (request: never) => unknown>;
 export const testIdentity = identityId('1'.repeat(64));
 
 /**
- * Handlers are keyed by `<service> <resource> <verb>`; any other request fails with 'not-found'. A
+ * Handlers are keyed by `<service> <operation>`; any other request fails with 'not-found'. A
  * thrown error becomes a fault, 'unreachable' unless it has a code.
  */
 export function testBus(handlers: TestBusHandlers): Bus {
@@ -22,8 +22,8 @@ export function testBus(handlers: TestBusHandlers): Bus {
     },
     watch: () => () => undefined,
     tell: () => undefined,
-    ask: async (contract, resource, verb, request) => {
-      const handler = handlers[`${contract.name} ${resource} ${verb}`];
+    ask: async ({ service, name }, request) => {
+      const handler = handlers[`${service} ${name}`];
       if (handler === undefined) return failure('not-found', 'Nothing answers that here.');
       try {
         const reply = await handler(request as never);

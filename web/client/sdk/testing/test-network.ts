@@ -82,9 +82,7 @@ export class TestNetwork extends TestGroup {
   async setLimits(tabs: readonly Tab[], limits: Partial<Limits>): Promise<void> {
     await this.settle(
       Promise.all(
-        tabs.map(({ kernel }) =>
-          kernel.bus.ask(resourcesContract, 'limits', 'update', limits).then(unwrap),
-        ),
+        tabs.map(({ kernel }) => kernel.bus.ask(resourcesContract.setLimits, limits).then(unwrap)),
       ),
     );
   }

@@ -33,7 +33,7 @@ const samples: readonly (readonly [name: string, schema: v.GenericSchema, tree: 
   ['a good-bye', frameSchema, { t: 'bye', code: 'leaving', sentence: 'It leaves.' }],
   [
     'a probe',
-    membershipContract.resources.probes.query.request,
+    membershipContract.probe.request,
     {
       group: hex(32),
       rumours: [
@@ -82,7 +82,7 @@ const samples: readonly (readonly [name: string, schema: v.GenericSchema, tree: 
   ],
   [
     'an exchange',
-    ledgerContract.resources.clocks.query.request,
+    ledgerContract.exchangeClocks.request,
     {
       jobsKnown: hex(64),
       window: { after: null, until: hex(64) },

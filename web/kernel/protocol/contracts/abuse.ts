@@ -68,28 +68,30 @@ export const listsTopic: Topic<v.InferOutput<typeof listRecordSchema>> = {
 
 export const abuseContract = contract({
   name: 'abuse',
-  resources: {
-    gossip: { update: gossipOperations.update, get: gossipOperations.get },
+  operations: {
+    announceGossip: gossipOperations.announceGossip,
+    pullGossip: gossipOperations.pullGossip,
+
     /** Fetches all lists from the server now: the operator has just changed one. */
-    lists: { update: operation('local', empty, empty) },
-    reports: {
-      /**
-       * Blocks the job in this tab (with `submitter`, all of that submitter's jobs), and reports it
-       * to the operator as soon as the server can be reached. `sent` is false while the report is
-       * queued, and `reason` says why. Faults: 'refused' if the site accepts no reports.
-       */
-      create: operation(
-        'local',
-        v.strictObject({
-          job: jobIdSchema,
-          manifest: v.pick(reportSchema, ['name', 'submitter', 'codeHash']),
-          reason: reportReasonSchema,
-          words: text(reportCharsMax),
-          submitter: v.boolean(),
-        }),
-        v.strictObject({ sent: v.boolean(), reason: text(300) }),
-      ),
-    },
+    refreshLists: operation('lists/update', 'local', empty, empty),
+
+    /**
+     * Blocks the job in this tab (with `submitter`, all of that submitter's jobs), and reports it
+     * to the operator as soon as the server can be reached. `sent` is false while the report is
+     * queued, and `reason` says why. Faults: 'refused' if the site accepts no reports.
+     */
+    reportJob: operation(
+      'reports/create',
+      'local',
+      v.strictObject({
+        job: jobIdSchema,
+        manifest: v.pick(reportSchema, ['name', 'submitter', 'codeHash']),
+        reason: reportReasonSchema,
+        words: text(reportCharsMax),
+        submitter: v.boolean(),
+      }),
+      v.strictObject({ sent: v.boolean(), reason: text(300) }),
+    ),
   },
   publishes: { denied: deniedSchema },
 });

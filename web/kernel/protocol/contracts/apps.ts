@@ -134,173 +134,232 @@ const answer = v.strictObject({ ok: v.boolean(), data: bufferIndex });
 
 export const appsContract = contract({
   name: 'apps',
-  resources: {
-    apps: {
-      /** Signs the app and recruits its keepers. Faults: 'unreachable' if there are none. */
-      create: operation('local', v.strictObject({ manifest: appManifestSchema }), named),
-      /** Owner only: the members delete the app. */
-      delete: operation('local', named, empty),
-      /**
-       * Owner only, when most members are permanently gone: restarts from the best reachable log.
-       */
-      replace: operation(
-        'local',
-        v.strictObject({
-          app: id,
-          fromSnapshot: v.optional(v.boolean()),
-          history: v.optional(positive),
-        }),
-        empty,
-      ),
-      /** Whether the receiver would become a keeper now. */
-      query: operation(
-        'member',
-        v.omit(appAnnouncementSchema, ['standing']),
-        v.strictObject({ keeps: v.boolean() }),
-      ),
-      /** The sender's information about the app. */
-      update: operation('member', appAnnouncementSchema, empty),
-      /** The receiver's information about the app. */
-      get: operation('member', named, appAnnouncementSchema),
-      /**
-       * Its latest manifest. Queries other peers if this tab does not know the app. Faults:
-       * 'not-found'.
-       */
-      lookup: operation('local', named, v.strictObject({ manifest: appManifestSchema })),
-    },
-    certificates: {
-      /** The receiver's proof that it is or was a keeper of the app. Faults: 'not-found'. */
-      get: operation('member', named, certificateSchema),
-      /**
-       * From the primary to a recruit, or from the owner to the primary. Replies once it is on
-       * disk.
-       */
-      update: operation(
-        'member',
-        v.strictObject({ app: id, certificate: certificateSchema }),
-        empty,
-      ),
-    },
-    owned: {
-      /**
-       * Searches all groups for this identity's apps. They are in the `apps` publication when it
-       * resolves.
-       */
-      lookup: operation('local', empty, empty),
-      /** The caller's apps that the receiver knows. */
-      query: operation('member', empty, v.strictObject({ apps: listOf(id, appsMax) })),
-    },
-    revisions: {
-      /**
-       * Owner only. Resolves when the change is committed. Faults: 'refused' if the app cannot
-       * accept it.
-       */
-      create: operation(
-        'local',
-        v.strictObject({ app: id, change: appChangeSchema }),
-        v.strictObject({ manifest: appManifestSchema }),
-      ),
-      submit: operation('member', v.strictObject({ app: id, revision: revisionSchema }), doneOrNot),
-    },
-    moves: {
-      /** Owner only: another tab becomes the primary. */
-      create: operation(
-        'local',
-        v.strictObject({ app: id, to: v.nullable(peerIdSchema) }),
-        v.strictObject({ to: peerIdSchema }),
-      ),
-      /** This tab has become slow: if it leads the app, another keeper takes over. */
-      delete: operation('local', named, empty),
-      /** Repeated until `to` leads. */
-      submit: operation('member', v.strictObject({ app: id, to: peerIdSchema }), doneOrNot),
-    },
-    copies: {
-      /** From a member to the primary. */
-      update: operation('member', v.strictObject({ app: id, condition: conditionSchema }), empty),
-      /** Owner only: the state hash of each running replica. */
-      query: operation('local', named, v.strictObject({ copies: listOf(copy, 8) })),
-      /** Waits until the replica has reached the entry `from`. */
-      get: operation('member', v.strictObject({ app: id, from: natural }), copy),
-      /**
-       * From the primary: the state hash at exactly the entry `index`. Faults: 'not-found' if the
-       * replica is past it, or is not running.
-       */
-      lookup: operation(
-        'member',
-        v.strictObject({ app: id, index: natural }),
-        v.strictObject({ hash: hashSchema }),
-      ),
-      /**
-       * From the primary: the state diverged at `index`, so the replica restarts from that
-       * snapshot.
-       */
-      replace: operation('member', v.strictObject({ app: id, index: natural }), empty),
-    },
-    calls: {
-      /**
-       * Retries the call until the app responds. Faults: 'not-found'; 'unreachable' with the reason
-       * on a timeout.
-       */
-      create: operation(
-        'local',
-        v.strictObject({ app: id, call: bufferIndex, pass: v.optional(passSchema) }),
-        answer,
-      ),
-      /** `answers` is null if the receiver cannot serve the calls; try `primary` instead. */
-      submit: operation(
-        'member',
-        v.strictObject({ app: id, calls: callsSchema, pass: v.optional(passSchema) }),
-        v.strictObject({ answers: v.nullable(listOf(answer, callsPerBatchMax)), ...redirect }),
-      ),
-    },
-    usage: {
-      /**
-       * The usage of its committed calls, according to the primary. Does not wake the app. Faults:
-       * as for a call.
-       */
-      get: operation('local', named, v.strictObject({ lines })),
-      query: operation('member', named, v.strictObject({ lines: v.nullable(lines), ...redirect })),
-    },
-    log: {
-      /** `sender` and `recipient` name the members, if those were created by earlier page loads. */
-      update: operation(
-        'member',
-        v.strictObject({
-          app: id,
-          history: natural,
-          message: logMessageSchema,
-          sender: v.optional(peerIdSchema),
-          recipient: v.optional(peerIdSchema),
-        }),
-        empty,
-      ),
-      /**
-       * The receiving store's latest log, or that of `history`. `member`: the caller's. `legacy`:
-       * the app last ran on a release without logs on disk.
-       */
-      query: operation(
-        'member',
-        v.strictObject({
-          app: id,
-          member: v.optional(peerIdSchema),
-          history: v.optional(positive),
-        }),
-        v.strictObject({ log: v.nullable(logStatusSchema), legacy: v.boolean() }),
-      ),
-    },
-    forks: {
-      get: operation('member', v.strictObject({ app: id, history: natural }), lineageSchema),
-      /** To the primary, from a tab whose log a restart has fenced off. */
-      update: operation(
-        'member',
-        v.strictObject({ app: id, lastCall: historyPositionSchema }),
-        empty,
-      ),
-    },
+  operations: {
+    /** Signs the app and recruits its keepers. Faults: 'unreachable' if there are none. */
+    createApp: operation(
+      'apps/create',
+      'local',
+      v.strictObject({ manifest: appManifestSchema }),
+      named,
+    ),
+    /** Owner only: the members delete the app. */
+    deleteApp: operation('apps/delete', 'local', named, empty),
+    /**
+     * Owner only, when most members are permanently gone: restarts from the best reachable log.
+     */
+    restartApp: operation(
+      'apps/replace',
+      'local',
+      v.strictObject({
+        app: id,
+        fromSnapshot: v.optional(v.boolean()),
+        history: v.optional(positive),
+      }),
+      empty,
+    ),
+    /** Whether the receiver would become a keeper now. */
+    recruitKeeper: operation(
+      'apps/query',
+      'member',
+      v.omit(appAnnouncementSchema, ['standing']),
+      v.strictObject({ keeps: v.boolean() }),
+    ),
+    /** The sender's information about the app. */
+    announceApp: operation('apps/update', 'member', appAnnouncementSchema, empty),
+    /** The receiver's information about the app. */
+    getAnnouncement: operation('apps/get', 'member', named, appAnnouncementSchema),
+    /**
+     * Its latest manifest. Queries other peers if this tab does not know the app. Faults:
+     * 'not-found'.
+     */
+    findManifest: operation(
+      'apps/lookup',
+      'local',
+      named,
+      v.strictObject({ manifest: appManifestSchema }),
+    ),
+
+    /** The receiver's proof that it is or was a keeper of the app. Faults: 'not-found'. */
+    getCertificate: operation('certificates/get', 'member', named, certificateSchema),
+    /**
+     * From the primary to a recruit, or from the owner to the primary. Replies once it is on
+     * disk.
+     */
+    storeCertificate: operation(
+      'certificates/update',
+      'member',
+      v.strictObject({ app: id, certificate: certificateSchema }),
+      empty,
+    ),
+
+    /**
+     * Searches all groups for this identity's apps. They are in the `apps` publication when it
+     * resolves.
+     */
+    findOwnApps: operation('owned/lookup', 'local', empty, empty),
+    /** The caller's apps that the receiver knows. */
+    listCallerApps: operation(
+      'owned/query',
+      'member',
+      empty,
+      v.strictObject({ apps: listOf(id, appsMax) }),
+    ),
+
+    /**
+     * Owner only. Resolves when the change is committed. Faults: 'refused' if the app cannot
+     * accept it.
+     */
+    reviseApp: operation(
+      'revisions/create',
+      'local',
+      v.strictObject({ app: id, change: appChangeSchema }),
+      v.strictObject({ manifest: appManifestSchema }),
+    ),
+    proposeRevision: operation(
+      'revisions/submit',
+      'member',
+      v.strictObject({ app: id, revision: revisionSchema }),
+      doneOrNot,
+    ),
+
+    /** Owner only: another tab becomes the primary. */
+    moveApp: operation(
+      'moves/create',
+      'local',
+      v.strictObject({ app: id, to: v.nullable(peerIdSchema) }),
+      v.strictObject({ to: peerIdSchema }),
+    ),
+    /** This tab has become slow: if it leads the app, another keeper takes over. */
+    stepDown: operation('moves/delete', 'local', named, empty),
+    /** Repeated until `to` leads. */
+    transferLeadership: operation(
+      'moves/submit',
+      'member',
+      v.strictObject({ app: id, to: peerIdSchema }),
+      doneOrNot,
+    ),
+
+    /** From a member to the primary. */
+    reportReplica: operation(
+      'copies/update',
+      'member',
+      v.strictObject({ app: id, condition: conditionSchema }),
+      empty,
+    ),
+    /** Owner only: the state hash of each running replica. */
+    listReplicas: operation(
+      'copies/query',
+      'local',
+      named,
+      v.strictObject({ copies: listOf(copy, 8) }),
+    ),
+    /** Waits until the replica has reached the entry `from`. */
+    awaitReplica: operation(
+      'copies/get',
+      'member',
+      v.strictObject({ app: id, from: natural }),
+      copy,
+    ),
+    /**
+     * From the primary: the state hash at exactly the entry `index`. Faults: 'not-found' if the
+     * replica is past it, or is not running.
+     */
+    getStateHash: operation(
+      'copies/lookup',
+      'member',
+      v.strictObject({ app: id, index: natural }),
+      v.strictObject({ hash: hashSchema }),
+    ),
+    /**
+     * From the primary: the state diverged at `index`, so the replica restarts from that
+     * snapshot.
+     */
+    resetReplica: operation(
+      'copies/replace',
+      'member',
+      v.strictObject({ app: id, index: natural }),
+      empty,
+    ),
+
+    /**
+     * Retries the call until the app responds. Faults: 'not-found'; 'unreachable' with the reason
+     * on a timeout.
+     */
+    callApp: operation(
+      'calls/create',
+      'local',
+      v.strictObject({ app: id, call: bufferIndex, pass: v.optional(passSchema) }),
+      answer,
+    ),
+    /** `answers` is null if the receiver cannot serve the calls; try `primary` instead. */
+    submitCalls: operation(
+      'calls/submit',
+      'member',
+      v.strictObject({ app: id, calls: callsSchema, pass: v.optional(passSchema) }),
+      v.strictObject({ answers: v.nullable(listOf(answer, callsPerBatchMax)), ...redirect }),
+    ),
+
+    /**
+     * The usage of its committed calls, according to the primary. Does not wake the app. Faults:
+     * as for a call.
+     */
+    getUsage: operation('usage/get', 'local', named, v.strictObject({ lines })),
+    getUsageAtPrimary: operation(
+      'usage/query',
+      'member',
+      named,
+      v.strictObject({ lines: v.nullable(lines), ...redirect }),
+    ),
+
+    /** `sender` and `recipient` name the members, if those were created by earlier page loads. */
+    sendRaftMessage: operation(
+      'log/update',
+      'member',
+      v.strictObject({
+        app: id,
+        history: natural,
+        message: logMessageSchema,
+        sender: v.optional(peerIdSchema),
+        recipient: v.optional(peerIdSchema),
+      }),
+      empty,
+    ),
+    /**
+     * The receiving store's latest log, or that of `history`. `member`: the caller's. `legacy`:
+     * the app last ran on a release without logs on disk.
+     */
+    getLogStatus: operation(
+      'log/query',
+      'member',
+      v.strictObject({
+        app: id,
+        member: v.optional(peerIdSchema),
+        history: v.optional(positive),
+      }),
+      v.strictObject({ log: v.nullable(logStatusSchema), legacy: v.boolean() }),
+    ),
+
+    getLineage: operation(
+      'forks/get',
+      'member',
+      v.strictObject({ app: id, history: natural }),
+      lineageSchema,
+    ),
+    /** To the primary, from a tab whose log a restart has fenced off. */
+    reportFork: operation(
+      'forks/update',
+      'member',
+      v.strictObject({ app: id, lastCall: historyPositionSchema }),
+      empty,
+    ),
+
     /** From the primary: no snapshot refers to this state any more. */
-    states: {
-      delete: operation('member', v.strictObject({ app: id, state: objectIdSchema }), empty),
-    },
+    deleteState: operation(
+      'states/delete',
+      'member',
+      v.strictObject({ app: id, state: objectIdSchema }),
+      empty,
+    ),
   },
   publishes: {
     apps: v.strictObject({

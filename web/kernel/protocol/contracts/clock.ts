@@ -9,9 +9,9 @@ export const clockStepMs = 100;
 
 export const clockContract = contract({
   name: 'clock',
-  resources: {
+  operations: {
     /** The time in ms since 1970, rounded down to `clockStepMs`. */
-    time: { get: unmetered(operation('public', empty, amount)) },
+    getTime: unmetered(operation('time/get', 'public', empty, amount)),
   },
   publishes: {},
 });

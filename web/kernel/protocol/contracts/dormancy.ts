@@ -13,26 +13,25 @@ export const peerKey = (peer: string): string => `peer ${peer}`;
 
 export const dormancyContract = contract({
   name: 'dormancy',
-  resources: {
-    lease: {
-      /** Keeps this tab online for `leaseMs`. A dormant one replies once it has rejoined. */
-      update: operation(
-        'local',
-        v.strictObject({ kind: v.picklist(['attention', 'request']) }),
-        empty,
-      ),
-    },
-    wakes: {
-      /**
-       * Wakes the dormant tabs that announce one of these tracker keys, and gives them time to
-       * join. `isWaking`: some were woken just now, so a failed read is worth repeating.
-       */
-      create: operation(
-        'local',
-        v.strictObject({ keys: v.array(v.string()) }),
-        v.strictObject({ isWaking: v.boolean() }),
-      ),
-    },
+  operations: {
+    /** Keeps this tab online for `leaseMs`. A dormant one replies once it has rejoined. */
+    renewLease: operation(
+      'lease/update',
+      'local',
+      v.strictObject({ kind: v.picklist(['attention', 'request']) }),
+      empty,
+    ),
+
+    /**
+     * Wakes the dormant tabs that announce one of these tracker keys, and gives them time to
+     * join. `isWaking`: some were woken just now, so a failed read is worth repeating.
+     */
+    wakeTabs: operation(
+      'wakes/create',
+      'local',
+      v.strictObject({ keys: v.array(v.string()) }),
+      v.strictObject({ isWaking: v.boolean() }),
+    ),
   },
   publishes: {
     /** Unless the tab `isNeeded`, only requests keep it online, so pages must stop polling. */

@@ -54,18 +54,27 @@ export type Subject<Kind> = Extract<v.InferOutput<typeof subjectSchema>, { kind:
 
 export const durabilityContract = contract({
   name: 'durability',
-  resources: {
-    copies: {
-      /**
-       * Ensures the copies that this kind of data should have, and reports the level reached. It
-       * may take as long as a transfer. Faults: 'malformed' or 'not-found' for a damaged bundle.
-       */
-      create: operation('local', subjectSchema, statusSchema),
-      /** A job's status in this group. Copies nothing. */
-      get: operation('local', v.strictObject({ job: jobIdSchema }), statusSchema),
-    },
+  operations: {
+    /**
+     * Ensures the copies that this kind of data should have, and reports the level reached. It
+     * may take as long as a transfer. Faults: 'malformed' or 'not-found' for a damaged bundle.
+     */
+    ensureCopies: operation('copies/create', 'local', subjectSchema, statusSchema),
+    /** A job's status in this group. Copies nothing. */
+    getJobStatus: operation(
+      'copies/get',
+      'local',
+      v.strictObject({ job: jobIdSchema }),
+      statusSchema,
+    ),
+
     /** Has others store the objects that depend on this tab, and counts those that nobody took. */
-    handover: { create: operation('local', empty, v.strictObject({ soleCopies: natural })) },
+    handOverSoleCopies: operation(
+      'handover/create',
+      'local',
+      empty,
+      v.strictObject({ soleCopies: natural }),
+    ),
   },
   publishes: {
     /** The group to which this one copies its data because few stores are left here, if any. */

@@ -229,206 +229,228 @@ const engineFields = { runtime: v.picklist(runtimes), id: text(256) };
 
 export const executorContract = contract({
   name: 'executor',
-  resources: {
-    runs: {
-      /**
-       * Replies once the run has ended, however it ended. Data is fetched immediately, and the run
-       * starts when a worker is free and allowed.
-       */
-      submit: operation(
-        'local',
-        v.strictObject({
-          job: jobIdSchema,
-          record: recordIdSchema,
-          /** The ranges of items to compute, in ascending order. */
-          ranges: v.pipe(listOf(rangeSchema, 1_024), v.minLength(1)),
-          check: v.optional(checkSchema),
-          /** From the claim. The run's results report it. */
-          abandoned: v.optional(abandonedRunSchema),
-          /** Checkpoints to resume from, each item's furthest first. */
-          saved: v.optional(
-            listOf(
-              v.strictObject({
-                item: natural,
-                step: natural,
-                objects: listOf(objectIdSchema, checkpointChainMax),
-                history: text(2_000),
-                receipts: v.optional(receiptsSchema),
-              }),
-              checkpointsPerReplyMax,
-            ),
+  operations: {
+    /**
+     * Replies once the run has ended, however it ended. Data is fetched immediately, and the run
+     * starts when a worker is free and allowed.
+     */
+    run: operation(
+      'runs/submit',
+      'local',
+      v.strictObject({
+        job: jobIdSchema,
+        record: recordIdSchema,
+        /** The ranges of items to compute, in ascending order. */
+        ranges: v.pipe(listOf(rangeSchema, 1_024), v.minLength(1)),
+        check: v.optional(checkSchema),
+        /** From the claim. The run's results report it. */
+        abandoned: v.optional(abandonedRunSchema),
+        /** Checkpoints to resume from, each item's furthest first. */
+        saved: v.optional(
+          listOf(
+            v.strictObject({
+              item: natural,
+              step: natural,
+              objects: listOf(objectIdSchema, checkpointChainMax),
+              history: text(2_000),
+              receipts: v.optional(receiptsSchema),
+            }),
+            checkpointsPerReplyMax,
           ),
-        }),
-        runOutcomeSchema,
-      ),
-      query: operation('local', empty, v.strictObject({ running: listOf(runningSchema, 256) })),
-      /**
-       * Ends a run early: no item from `end` on is started. Replies with the first item that is
-       * left, which is later than `end` if that one had already started. 'not-found' if there is no
-       * such run.
-       */
-      update: operation(
-        'local',
-        v.strictObject({ record: recordIdSchema, end: natural }),
-        v.strictObject({ end: natural }),
-      ),
-      /** Stops runs immediately. Their replies contain the finished results. */
-      delete: operation(
-        'local',
-        v.strictObject({ records: v.nullable(listOf(recordIdSchema, 256)) }),
-        empty,
-      ),
-    },
+        ),
+      }),
+      runOutcomeSchema,
+    ),
+    listRuns: operation(
+      'runs/query',
+      'local',
+      empty,
+      v.strictObject({ running: listOf(runningSchema, 256) }),
+    ),
+    /**
+     * Ends a run early: no item from `end` on is started. Replies with the first item that is
+     * left, which is later than `end` if that one had already started. 'not-found' if there is no
+     * such run.
+     */
+    truncateRun: operation(
+      'runs/update',
+      'local',
+      v.strictObject({ record: recordIdSchema, end: natural }),
+      v.strictObject({ end: natural }),
+    ),
+    /** Stops runs immediately. Their replies contain the finished results. */
+    stopRuns: operation(
+      'runs/delete',
+      'local',
+      v.strictObject({ records: v.nullable(listOf(recordIdSchema, 256)) }),
+      empty,
+    ),
+
     /**
      * Has a run leave out these items. Repeat it while the run lasts: an item in progress is given
      * up only by a later call. `isSpent`: no other items remain. 'not-found' if the run has ended.
      */
-    skips: {
-      update: operation(
-        'local',
-        v.strictObject({ record: recordIdSchema, ranges: v.array(rangeSchema) }),
-        v.strictObject({ isSpent: v.boolean() }),
-      ),
-    },
-    /**
-     * Leases one of the donor's cores to the tab's apps. `create` replies once it is free; `delete`
-     * releases it, or withdraws the request.
-     */
-    cores: {
-      create: operation('local', v.strictObject({ lease: natural }), empty),
-      delete: operation('local', v.strictObject({ lease: natural }), empty),
-    },
+    skipItems: operation(
+      'skips/update',
+      'local',
+      v.strictObject({ record: recordIdSchema, ranges: v.array(rangeSchema) }),
+      v.strictObject({ isSpent: v.boolean() }),
+    ),
+
+    // Leases one of the donor's cores to the tab's apps. `leaseCore` replies once it is free; `releaseCore`
+    // releases it, or withdraws the request.
+    leaseCore: operation('cores/create', 'local', v.strictObject({ lease: natural }), empty),
+    releaseCore: operation('cores/delete', 'local', v.strictObject({ lease: natural }), empty),
+
     /** Sets how much memory the tab's apps hold. Replies once the jobs have made room. */
-    reservations: { replace: operation('local', v.strictObject({ appsMiB: natural }), empty) },
+    reserveMemory: operation(
+      'reservations/replace',
+      'local',
+      v.strictObject({ appsMiB: natural }),
+      empty,
+    ),
+
     /**
      * Takes the results that a run has finished so far; its own reply has the rest. 'not-found' if
      * the run has ended.
      */
-    finished: {
-      delete: operation(
-        'local',
-        v.strictObject({ record: recordIdSchema }),
-        v.strictObject({ blobs: resultBlobs }),
-      ),
-    },
-    /** The engines that members pass to each other (services/executor/engine-swarm.ts). */
-    engines: {
-      /**
-       * The receiver's place in the line of those who load the engine: 0 if it has all of it, and
-       * null if it has nothing to pass on. One that is still choosing its place replies null,
-       * unless the caller `waitsForChoice`.
-       */
-      lookup: operation(
-        'member',
-        v.strictObject({ ...engineFields, waitsForChoice: v.boolean() }),
-        v.strictObject({ ticket: v.nullable(amount) }),
-      ),
-      /** Replies when the receiver has the segment, which is the only buffer. */
-      get: operation('member', v.strictObject({ ...engineFields, index: natural }), empty),
-    },
-    states: {
-      /**
-       * The running item's latest state; for a stoppable program, its current state. 'not-found' if
-       * the run has ended.
-       */
-      get: operation(
-        'local',
-        v.strictObject({ record: recordIdSchema, kind: v.optional(saveKindSchema) }),
-        v.strictObject({ saved: savedStateSchema }),
-      ),
-      /** Applies a `Merge` to the running item's latest state. */
-      update: operation(
-        'local',
-        v.strictObject({
-          record: recordIdSchema,
-          before: natural,
-          from: natural,
-          end: natural,
-          data: bufferIndex,
-        }),
-        empty,
-      ),
-      /** Fetches the state and the programs of an item that is about to move here. */
-      create: operation(
-        'local',
-        v.strictObject({ job: jobIdSchema, objects: listOf(objectIdSchema, checkpointChainMax) }),
-        empty,
-      ),
-    },
+    takeFinishedResults: operation(
+      'finished/delete',
+      'local',
+      v.strictObject({ record: recordIdSchema }),
+      v.strictObject({ blobs: resultBlobs }),
+    ),
+
+    // The engines that members pass to each other (services/executor/engine-swarm.ts).
     /**
-     * Runs the user's own code outside the queue, such as a reduce step, so it needs no consent.
-     * Each buffer of `values` is a packed run (lib/bytes/packed-list.ts) of encoded values
-     * (lib/encoding/value-codec.ts), as in a result blob. The code's default function is called
-     * once, with a list of all these values in order and a task like that of an item (with `args`
-     * in it). `data` is its encoded result.
+     * The receiver's place in the line of those who load the engine: 0 if it has all of it, and
+     * null if it has nothing to pass on. One that is still choosing its place replies null,
+     * unless the caller `waitsForChoice`.
      */
-    evaluations: {
-      submit: operation(
-        'local',
-        v.strictObject({
-          ...ownProgram,
-          id: v.optional(localRunId),
-          args: v.optional(bytes(64 * 1024)),
-          values: listOf(bufferIndex, 64),
-          itemMs: positive,
-        }),
-        v.strictObject({
-          ok: v.boolean(),
-          message: text(2_000),
-          /** What the code threw, if it could not be loaded. */
-          loadError: v.optional(text(2_000)),
-          loadStack: v.optional(text(20_000)),
-          data: v.nullable(bufferIndex),
-        }),
-      ),
-      /** Stops the evaluations and trials with this id. Their requests end as failures. */
-      delete: operation('local', v.strictObject({ id: localRunId }), empty),
-    },
+    getEngineTicket: operation(
+      'engines/lookup',
+      'member',
+      v.strictObject({ ...engineFields, waitsForChoice: v.boolean() }),
+      v.strictObject({ ticket: v.nullable(amount) }),
+    ),
+    /** Replies when the receiver has the segment, which is the only buffer. */
+    fetchEngineSegment: operation(
+      'engines/get',
+      'member',
+      v.strictObject({ ...engineFields, index: natural }),
+      empty,
+    ),
+
     /**
-     * Runs a few items before there is a job, exactly as a job would: by their index, with `args`,
-     * within `itemMs`. The single buffer is a packed run of their encoded values. `loaded` is false
-     * if the code could not be loaded, and `message` says why.
+     * The running item's latest state; for a stoppable program, its current state. 'not-found' if
+     * the run has ended.
      */
-    trials: {
-      /** The shared files that the trial or evaluation with this id waits for. */
-      get: operation(
-        'local',
-        v.strictObject({ id: localRunId }),
-        v.strictObject({ loading: v.nullable(loadingSchema) }),
-      ),
-      submit: operation(
-        'local',
-        v.strictObject({
-          ...ownProgram,
-          id: v.optional(localRunId),
-          args: bytes(64 * 1024),
-          values: bufferIndex,
-          indices: v.pipe(listOf(natural, trialItemsMax), v.minLength(1)),
-          itemMs: positive,
-        }),
-        v.strictObject({
-          loaded: v.boolean(),
-          message: text(2_000),
-          loadMs: amount,
-          items: listOf(
-            v.strictObject({
-              index: natural,
-              tookMs: amount,
-              error: v.nullable(
-                v.strictObject({ name: text(200), message: text(4_000), stack: text(20_000) }),
-              ),
-              data: v.nullable(bufferIndex),
-            }),
-            trialItemsMax,
-          ),
-          logs: listOf(v.strictObject({ index: natural, text: text(4_000) }), trialLogsMax),
-        }),
-      ),
-    },
+    getItemState: operation(
+      'states/get',
+      'local',
+      v.strictObject({ record: recordIdSchema, kind: v.optional(saveKindSchema) }),
+      v.strictObject({ saved: savedStateSchema }),
+    ),
+    /** Applies a `Merge` to the running item's latest state. */
+    mergeItemState: operation(
+      'states/update',
+      'local',
+      v.strictObject({
+        record: recordIdSchema,
+        before: natural,
+        from: natural,
+        end: natural,
+        data: bufferIndex,
+      }),
+      empty,
+    ),
+    /** Fetches the state and the programs of an item that is about to move here. */
+    prefetchState: operation(
+      'states/create',
+      'local',
+      v.strictObject({ job: jobIdSchema, objects: listOf(objectIdSchema, checkpointChainMax) }),
+      empty,
+    ),
+
+    // Runs the user's own code outside the queue, such as a reduce step, so it needs no consent.
+    // Each buffer of `values` is a packed run (lib/bytes/packed-list.ts) of encoded values
+    // (lib/encoding/value-codec.ts), as in a result blob. The code's default function is called
+    // once, with a list of all these values in order and a task like that of an item (with `args`
+    // in it). `data` is its encoded result.
+    evaluate: operation(
+      'evaluations/submit',
+      'local',
+      v.strictObject({
+        ...ownProgram,
+        id: v.optional(localRunId),
+        args: v.optional(bytes(64 * 1024)),
+        values: listOf(bufferIndex, 64),
+        itemMs: positive,
+      }),
+      v.strictObject({
+        ok: v.boolean(),
+        message: text(2_000),
+        /** What the code threw, if it could not be loaded. */
+        loadError: v.optional(text(2_000)),
+        loadStack: v.optional(text(20_000)),
+        data: v.nullable(bufferIndex),
+      }),
+    ),
+    /** Stops the evaluations and trials with this id. Their requests end as failures. */
+    stopLocalRun: operation(
+      'evaluations/delete',
+      'local',
+      v.strictObject({ id: localRunId }),
+      empty,
+    ),
+
+    // Runs a few items before there is a job, exactly as a job would: by their index, with `args`,
+    // within `itemMs`. The single buffer is a packed run of their encoded values. `loaded` is false
+    // if the code could not be loaded, and `message` says why.
+    /** The shared files that the trial or evaluation with this id waits for. */
+    getTrialProgress: operation(
+      'trials/get',
+      'local',
+      v.strictObject({ id: localRunId }),
+      v.strictObject({ loading: v.nullable(loadingSchema) }),
+    ),
+    runTrial: operation(
+      'trials/submit',
+      'local',
+      v.strictObject({
+        ...ownProgram,
+        id: v.optional(localRunId),
+        args: bytes(64 * 1024),
+        values: bufferIndex,
+        indices: v.pipe(listOf(natural, trialItemsMax), v.minLength(1)),
+        itemMs: positive,
+      }),
+      v.strictObject({
+        loaded: v.boolean(),
+        message: text(2_000),
+        loadMs: amount,
+        items: listOf(
+          v.strictObject({
+            index: natural,
+            tookMs: amount,
+            error: v.nullable(
+              v.strictObject({ name: text(200), message: text(4_000), stack: text(20_000) }),
+            ),
+            data: v.nullable(bufferIndex),
+          }),
+          trialItemsMax,
+        ),
+        logs: listOf(v.strictObject({ index: natural, text: text(4_000) }), trialLogsMax),
+      }),
+    ),
+
     /** The reply describes the job that this tab computed last, and is null if there is none. */
-    itemTime: {
-      get: operation('local', empty, v.strictObject({ itemTime: v.nullable(itemTimeSchema) })),
-    },
+    getItemTime: operation(
+      'itemTime/get',
+      'local',
+      empty,
+      v.strictObject({ itemTime: v.nullable(itemTimeSchema) }),
+    ),
   },
   publishes: {
     running: v.strictObject({ running: listOf(runningSchema, 256) }),

@@ -158,41 +158,40 @@ export type GroupsView = v.InferOutput<typeof groupsViewSchema>;
 
 export const groupsContract = contract({
   name: 'groups',
-  resources: {
+  operations: {
     /** From the queue: how many parts wait in this group. */
-    backlog: { replace: operation('local', v.strictObject({ waiting: natural }), empty) },
-    bridges: {
+    setBacklog: operation('backlog/replace', 'local', v.strictObject({ waiting: natural }), empty),
+
+    /**
+     * From a bridge to a member of another group. Faults: 'conflict' if both are in the same
+     * group, 'overloaded' if it has enough neighbours.
+     */
+    contactBridge: operation('bridges/query', 'member', bridgeWordsSchema, bridgeWordsSchema),
+
+    /**
+     * From a bridge to the members of its own group, on changes and periodically. Fault:
+     * 'conflict' from another group.
+     */
+    reportNeighbours: operation(
+      'neighbours/insert',
+      'member',
+      v.strictObject({
+        group: groupIdSchema,
+        answersFor: v.pipe(listOf(groupIdSchema, groupAliasesMax), v.minLength(1)),
+        neighbours: listOf(neighbourNewsSchema, neighboursMax),
+      }),
       /**
-       * From a bridge to a member of another group. Faults: 'conflict' if both are in the same
-       * group, 'overloaded' if it has enough neighbours.
+       * For each reported group: which version of its details the receiver has, or
+       * `detailsFromOtherBridge`.
        */
-      query: operation('member', bridgeWordsSchema, bridgeWordsSchema),
-    },
-    neighbours: {
-      /**
-       * From a bridge to the members of its own group, on changes and periodically. Fault:
-       * 'conflict' from another group.
-       */
-      insert: operation(
-        'member',
-        v.strictObject({
-          group: groupIdSchema,
-          answersFor: v.pipe(listOf(groupIdSchema, groupAliasesMax), v.minLength(1)),
-          neighbours: listOf(neighbourNewsSchema, neighboursMax),
-        }),
-        /**
-         * For each reported group: which version of its details the receiver has, or
-         * `detailsFromOtherBridge`.
-         */
-        v.strictObject({
-          have: listOf(
-            v.strictObject({ group: groupIdSchema, version: detailsVersion }),
-            neighboursMax,
-          ),
-        }),
-      ),
-      query: operation('local', empty, groupsViewSchema),
-    },
+      v.strictObject({
+        have: listOf(
+          v.strictObject({ group: groupIdSchema, version: detailsVersion }),
+          neighboursMax,
+        ),
+      }),
+    ),
+    getView: operation('neighbours/query', 'local', empty, groupsViewSchema),
   },
   publishes: {
     /** On every membership change, but at most every 250 ms. Load and times at least every 2 s. */

@@ -43,33 +43,39 @@ export type UserListener = (request: UserRequest) => Promise<Uint8Array>;
 
 export const kernelContract = contract({
   name: 'kernel',
-  resources: {
-    services: {
-      query: unmetered(operation('public', empty, listOf(listedServiceSchema, servicesMax))),
-      /**
-       * Registers a service. Without a name, one is generated. Faults: 'refused', 'conflict',
-       * 'overloaded'.
-       */
-      create: operation(
-        'local',
-        v.strictObject({
-          name: v.optional(v.string()),
-          resources: publicResourcesSchema,
-          listener: v.custom<UserListener>((input) => typeof input === 'function'),
-        }),
-        v.strictObject({ name: v.string() }),
-      ),
-      /** Removes a service, which must be a user's. Its pending requests are still answered. */
-      delete: operation('local', v.strictObject({ name: v.string() }), empty),
-    },
-    requests: {
-      /** Sends a request with the rights of a user, and replies with its reply. */
-      submit: operation(
-        'local',
-        v.strictObject({ uri: v.string(), verb: verbSchema, timeoutMs: amount }),
-        v.unknown(),
-      ),
-    },
+  operations: {
+    listServices: unmetered(
+      operation('services/query', 'public', empty, listOf(listedServiceSchema, servicesMax)),
+    ),
+    /**
+     * Registers a service. Without a name, one is generated. Faults: 'refused', 'conflict',
+     * 'overloaded'.
+     */
+    registerService: operation(
+      'services/create',
+      'local',
+      v.strictObject({
+        name: v.optional(v.string()),
+        resources: publicResourcesSchema,
+        listener: v.custom<UserListener>((input) => typeof input === 'function'),
+      }),
+      v.strictObject({ name: v.string() }),
+    ),
+    /** Removes a service, which must be a user's. Its pending requests are still answered. */
+    removeService: operation(
+      'services/delete',
+      'local',
+      v.strictObject({ name: v.string() }),
+      empty,
+    ),
+
+    /** Sends a request with the rights of a user, and replies with its reply. */
+    requestAsUser: operation(
+      'requests/submit',
+      'local',
+      v.strictObject({ uri: v.string(), verb: verbSchema, timeoutMs: amount }),
+      v.unknown(),
+    ),
   },
   publishes: {
     userServices: v.strictObject({ count: natural }),

@@ -85,103 +85,105 @@ const leaseChangeSchema = v.variant('kind', [
 ]);
 export type LeaseChange = v.InferOutput<typeof leaseChangeSchema>;
 
-export const shardResources = {
-  history: {
-    /**
-     * A page of lease changes, in order of arrival. Repeat from `next` until it stops advancing.
-     * `now` is this tab's wall clock.
-     */
-    query: operation(
-      'local',
-      v.strictObject({ job: jobIdSchema, from: natural }),
-      v.strictObject({ changes: v.array(leaseChangeSchema), next: natural, now: amount }),
-    ),
-  },
-  leaders: {
-    /** The member that coordinates a job. */
-    get: operation(
-      'local',
-      v.strictObject({ job: jobIdSchema }),
-      v.strictObject({ peer: peerIdSchema }),
-    ),
-    /** The group's agent. */
-    lookup: operation('local', empty, v.strictObject({ peer: peerIdSchema })),
-  },
-  /** The root ledger's view. */
-  leases: {
-    /** With `groups`, only their leases and no free items. */
-    query: operation(
-      'local',
-      v.strictObject({
-        job: jobIdSchema,
-        groups: v.optional(listOf(groupIdSchema, groupAliasesMax)),
-      }),
-      rootStatusSchema,
-    ),
-    /** Groups that had these items before, and may hold their checkpoints. */
-    lookup: operation(
-      'local',
-      v.strictObject({ job: jobIdSchema, ranges: fragmentsSchema }),
-      v.strictObject({ groups: listOf(groupIdSchema, previousGroupsMax) }),
-    ),
-  },
-  settings: {
-    /** The settings that `clock` lacks, as many as fit in a message. */
-    query: operation(
-      'local',
-      v.strictObject({ job: jobIdSchema, clock: clockSchema }),
-      v.strictObject({ events: listOf(signedEventSchema, eventsPerExchangeMax) }),
-    ),
-  },
-  /** The shards that this group computes. */
-  shards: {
-    query: operation(
-      'local',
-      v.strictObject({ job: jobIdSchema }),
-      v.strictObject({
-        shards: listOf(shardStatusSchema, reportsMax),
-        homes: homesSchema,
-        clock: clockSchema,
-      }),
-    ),
-    /**
-     * Opens, shrinks or closes shards. A local call is forwarded to all members, which reply with
-     * those that are already `closed`.
-     */
-    update: operation(
-      'member',
-      v.strictObject({
-        job: jobIdSchema,
-        homes: homesSchema,
-        shards: listOf(shardSchema, reportsMax),
-      }),
-      v.strictObject({ closed: listOf(eventIdSchema, reportsMax) }),
-    ),
-  },
-  bundles: {
-    /**
-     * The contents of a shard's next bundle: its signed events, and for each decided range the
-     * objects that hold its values.
-     */
-    get: operation(
-      'local',
-      v.strictObject({ job: jobIdSchema, lease: eventIdSchema }),
-      v.strictObject({
-        header: bufferIndex,
-        spans: listOf(
-          v.strictObject({ range: rangeSchema, results: v.array(objectIdSchema) }),
-          exportedSpansMax,
-        ),
-      }),
-    ),
-    /**
-     * Fetches a bundle's events and folds them. Fault: 'malformed' if they do not decide the
-     * delivered ranges.
-     */
-    lookup: operation(
-      'local',
-      v.strictObject({ job: jobIdSchema, delivery: deliverySchema }),
-      v.strictObject({ failed: gapsSchema, unsteady: v.optional(gapsSchema), tookMs: amount }),
-    ),
-  },
+export const shardOperations = {
+  /**
+   * A page of lease changes, in order of arrival. Repeat from `next` until it stops advancing.
+   * `now` is this tab's wall clock.
+   */
+  listLeaseChanges: operation(
+    'history/query',
+    'local',
+    v.strictObject({ job: jobIdSchema, from: natural }),
+    v.strictObject({ changes: v.array(leaseChangeSchema), next: natural, now: amount }),
+  ),
+
+  /** The member that coordinates a job. */
+  getCoordinator: operation(
+    'leaders/get',
+    'local',
+    v.strictObject({ job: jobIdSchema }),
+    v.strictObject({ peer: peerIdSchema }),
+  ),
+  /** The group's agent. */
+  getAgent: operation('leaders/lookup', 'local', empty, v.strictObject({ peer: peerIdSchema })),
+
+  // The root ledger's view.
+  /** With `groups`, only their leases and no free items. */
+  listLeases: operation(
+    'leases/query',
+    'local',
+    v.strictObject({
+      job: jobIdSchema,
+      groups: v.optional(listOf(groupIdSchema, groupAliasesMax)),
+    }),
+    rootStatusSchema,
+  ),
+  /** Groups that had these items before, and may hold their checkpoints. */
+  listPreviousGroups: operation(
+    'leases/lookup',
+    'local',
+    v.strictObject({ job: jobIdSchema, ranges: fragmentsSchema }),
+    v.strictObject({ groups: listOf(groupIdSchema, previousGroupsMax) }),
+  ),
+
+  /** The settings that `clock` lacks, as many as fit in a message. */
+  listMissingSettings: operation(
+    'settings/query',
+    'local',
+    v.strictObject({ job: jobIdSchema, clock: clockSchema }),
+    v.strictObject({ events: listOf(signedEventSchema, eventsPerExchangeMax) }),
+  ),
+
+  // The shards that this group computes.
+  listShards: operation(
+    'shards/query',
+    'local',
+    v.strictObject({ job: jobIdSchema }),
+    v.strictObject({
+      shards: listOf(shardStatusSchema, reportsMax),
+      homes: homesSchema,
+      clock: clockSchema,
+    }),
+  ),
+  /**
+   * Opens, shrinks or closes shards. A local call is forwarded to all members, which reply with
+   * those that are already `closed`.
+   */
+  updateShards: operation(
+    'shards/update',
+    'member',
+    v.strictObject({
+      job: jobIdSchema,
+      homes: homesSchema,
+      shards: listOf(shardSchema, reportsMax),
+    }),
+    v.strictObject({ closed: listOf(eventIdSchema, reportsMax) }),
+  ),
+
+  /**
+   * The contents of a shard's next bundle: its signed events, and for each decided range the
+   * objects that hold its values.
+   */
+  exportBundle: operation(
+    'bundles/get',
+    'local',
+    v.strictObject({ job: jobIdSchema, lease: eventIdSchema }),
+    v.strictObject({
+      header: bufferIndex,
+      spans: listOf(
+        v.strictObject({ range: rangeSchema, results: v.array(objectIdSchema) }),
+        exportedSpansMax,
+      ),
+    }),
+  ),
+  /**
+   * Fetches a bundle's events and folds them. Fault: 'malformed' if they do not decide the
+   * delivered ranges.
+   */
+  verifyBundle: operation(
+    'bundles/lookup',
+    'local',
+    v.strictObject({ job: jobIdSchema, delivery: deliverySchema }),
+    v.strictObject({ failed: gapsSchema, unsteady: v.optional(gapsSchema), tookMs: amount }),
+  ),
 };

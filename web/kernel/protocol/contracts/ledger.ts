@@ -52,7 +52,7 @@ import {
 import { deliverySchema } from '../jobs/shard.ts';
 import { retentionRecordSchema } from '../objects/retention-record.ts';
 import { groupAliasesMax } from './groups.ts';
-import { shardResources } from './ledger-shards.ts';
+import { shardOperations } from './ledger-shards.ts';
 import {
   computedPartSchema,
   contributorSchema,
@@ -295,471 +295,503 @@ const exchange = v.strictObject({
 
 export const ledgerContract = contract({
   name: 'ledger',
-  resources: {
-    jobs: {
-      /**
-       * A signed manifest, from the submitter or another member. It is stored and gossiped. Replies
-       * once it is durable.
-       */
-      insert: operation('member', signedJobSchema, v.strictObject({ job: jobIdSchema })),
-      /** The jobs in memory, newest first; or only `job`, which may be archived. */
-      query: operation(
-        'local',
-        v.strictObject({ job: v.optional(jobIdSchema) }),
-        v.strictObject({ jobs: listOf(jobSummarySchema, jobsMax) }),
-      ),
-      get: operation('member', v.strictObject({ job: jobIdSchema }), signedJobSchema),
-      /** The jobs that this group holds, the newest first. */
-      lookup: operation(
-        'member',
-        selectionSchema,
-        v.strictObject({ jobs: listOf(jobIdSchema, jobsMax) }),
-      ),
-      /**
-       * Signs a manifest and announces it. Like `events create`, it replies with how many other
-       * identities have acknowledged. A job that exceeds a quota, here or on all donors, is deleted
-       * with its objects. Fault: 'overloaded'.
-       */
-      create: operation(
-        'local',
-        v.strictObject({ manifest: jobManifestSchema }),
-        v.strictObject({ job: jobIdSchema, acknowledged: natural }),
-      ),
-    },
-    /** Most finished jobs are archived on disk, and only donors replicate them unasked. */
-    archive: {
-      /** Brings jobs into memory, from the archive and from other members. */
-      get: operation('local', selectionSchema, empty),
-      /** All jobs but the `partial` ones, without reading the archive. */
-      query: operation(
-        'local',
-        empty,
-        v.strictObject({ jobs: v.array(v.pick(jobSummarySchema, ['id', 'state', 'events'])) }),
-      ),
-    },
-    /** The details of the fold. */
-    decisions: {
-      /**
-       * Decided ranges from item `from` on, in ascending order, at most `max`. `by` says who ran
-       * what. For a sharded job the default fetches the bundles up to `end`; `view` 'root' gives
-       * whole deliveries instead, and 'local' only parts whose events are held here.
-       */
-      query: operation(
-        'local',
-        v.strictObject({
-          job: jobIdSchema,
-          from: natural,
-          end: v.optional(natural),
-          max: positive,
-          view: v.optional(v.picklist(['root', 'local'])),
-        }),
-        v.strictObject({ spans: listOf(decidedSpanSchema, 10_000) }),
-      ),
-      /**
-       * Undecided ranges from `from` on, in ascending order, at most `max`, none spanning two input
-       * batches, with the identities that have failed at them. If `end` is past an open job's
-       * current items, the future ones count as undecided.
-       */
-      lookup: operation(
-        'local',
-        v.strictObject({
-          job: jobIdSchema,
-          from: natural,
-          end: v.optional(natural),
-          max: positive,
-          scope: v.optional(v.picklist(lookupScopes)),
-        }),
-        v.strictObject({
-          undecided: listOf(
-            v.strictObject({
-              range: rangeSchema,
-              round: natural,
-              failedBy: listOf(identityIdSchema, 16),
-              /**
-               * Present if the range is a part that a donor has computed. Results for exactly this
-               * range are compared.
-               */
-              votes: v.optional(partVotesSchema),
-              /** The lease under which this group computes the range. No event may span two. */
-              shard: v.optional(eventIdSchema),
-            }),
-            10_000,
-          ),
-          /** Of the items from `from` to `end`, in ascending order. */
-          long: listOf(longItemSchema, longItemsPerReplyMax),
-          /** With scope 'runnable': the items that have yielded to another job. */
-          preempted: v.optional(v.array(natural)),
-          /** With scope 'runnable': the donors' records, and how many items they have to compute. */
-          tallies: v.optional(v.array(donorTallySchema)),
-          items: v.optional(natural),
-          /** With scope 'queueable': smaller parts would fill the ledger before the job ends. */
-          partItemsMin: v.optional(positive),
-        }),
-      ),
-      /** `settingVersion` and `round` are the highest so far. */
-      get: operation(
-        'local',
-        v.strictObject({ job: jobIdSchema }),
-        v.strictObject({
-          contributors: listOf(contributorSchema, 1_000),
-          surplusItems: natural,
-          clock: clockSchema,
-          unloadable: natural,
-          /** A donor's error message from loading the code; '' if it loads. */
-          loadError: text(2_000),
-          settingVersion: natural,
-          round: natural,
-          /** The position that an append or a close has to name. */
-          items: natural,
-          open: v.boolean(),
-          tail: v.nullable(eventIdSchema),
-        }),
-      ),
-    },
-    /** Only for jobs whose results are checked by voting; empty for others. */
-    reputations: {
-      /** The donors that have taken part. */
-      query: operation(
-        'local',
-        v.strictObject({ job: jobIdSchema }),
-        v.strictObject({
-          donors: listOf(donorRecordSchema, donorRecordsMax),
-          evidence: evidenceSchema,
-          findings: v.nullable(findingsSchema),
-        }),
-      ),
-      get: operation(
-        'local',
-        v.strictObject({
-          job: jobIdSchema,
-          identity: identityIdSchema,
-          at: v.optional(v.strictObject(aboutPart)),
-        }),
-        donorRecordSchema,
-      ),
-      /**
-       * Donors that this tab's own stored jobs have shown to be reliable, the most reliable first.
-       */
-      lookup: operation(
-        'local',
-        empty,
-        v.strictObject({ known: listOf(identityIdSchema, knownDonorsMax) }),
-      ),
-    },
-    votes: {
-      /** The votes on exactly this part; null if there are none. */
-      get: operation(
-        'local',
-        v.strictObject({ job: jobIdSchema, ...aboutPart }),
-        v.strictObject({ votes: v.nullable(partVotesSchema), decided: v.boolean() }),
-      ),
-      /**
-       * The checks that the job is waiting for, and the results that this donor has yet to compare
-       * with its own.
-       */
-      query: operation(
-        'local',
-        v.strictObject({ job: jobIdSchema }),
-        v.strictObject({
-          closing: listOf(closingCheckSchema, checksPerReplyMax),
-          /** Parts that this tab has voted on, and that need another donor to reach a quorum. */
-          ties: listOf(closingCheckSchema, checksPerReplyMax),
-          comparisons: listOf(comparisonSchema, checksPerReplyMax),
-        }),
-      ),
-    },
+  operations: {
+    /**
+     * A signed manifest, from the submitter or another member. It is stored and gossiped. Replies
+     * once it is durable.
+     */
+    storeJob: operation(
+      'jobs/insert',
+      'member',
+      signedJobSchema,
+      v.strictObject({ job: jobIdSchema }),
+    ),
+    /** The jobs in memory, newest first; or only `job`, which may be archived. */
+    listJobs: operation(
+      'jobs/query',
+      'local',
+      v.strictObject({ job: v.optional(jobIdSchema) }),
+      v.strictObject({ jobs: listOf(jobSummarySchema, jobsMax) }),
+    ),
+    fetchJob: operation(
+      'jobs/get',
+      'member',
+      v.strictObject({ job: jobIdSchema }),
+      signedJobSchema,
+    ),
+    /** The jobs that this group holds, the newest first. */
+    listJobIds: operation(
+      'jobs/lookup',
+      'member',
+      selectionSchema,
+      v.strictObject({ jobs: listOf(jobIdSchema, jobsMax) }),
+    ),
+    /**
+     * Signs a manifest and announces it. Like `events create`, it replies with how many other
+     * identities have acknowledged. A job that exceeds a quota, here or on all donors, is deleted
+     * with its objects. Fault: 'overloaded'.
+     */
+    createJob: operation(
+      'jobs/create',
+      'local',
+      v.strictObject({ manifest: jobManifestSchema }),
+      v.strictObject({ job: jobIdSchema, acknowledged: natural }),
+    ),
+
+    // Most finished jobs are archived on disk, and only donors replicate them unasked.
+    /** Brings jobs into memory, from the archive and from other members. */
+    loadJobs: operation('archive/get', 'local', selectionSchema, empty),
+    /** All jobs but the `partial` ones, without reading the archive. */
+    listJobStates: operation(
+      'archive/query',
+      'local',
+      empty,
+      v.strictObject({ jobs: v.array(v.pick(jobSummarySchema, ['id', 'state', 'events'])) }),
+    ),
+
+    // The details of the fold.
+    /**
+     * Decided ranges from item `from` on, in ascending order, at most `max`. `by` says who ran
+     * what. For a sharded job the default fetches the bundles up to `end`; `view` 'root' gives
+     * whole deliveries instead, and 'local' only parts whose events are held here.
+     */
+    listDecided: operation(
+      'decisions/query',
+      'local',
+      v.strictObject({
+        job: jobIdSchema,
+        from: natural,
+        end: v.optional(natural),
+        max: positive,
+        view: v.optional(v.picklist(['root', 'local'])),
+      }),
+      v.strictObject({ spans: listOf(decidedSpanSchema, 10_000) }),
+    ),
+    /**
+     * Undecided ranges from `from` on, in ascending order, at most `max`, none spanning two input
+     * batches, with the identities that have failed at them. If `end` is past an open job's
+     * current items, the future ones count as undecided.
+     */
+    listUndecided: operation(
+      'decisions/lookup',
+      'local',
+      v.strictObject({
+        job: jobIdSchema,
+        from: natural,
+        end: v.optional(natural),
+        max: positive,
+        scope: v.optional(v.picklist(lookupScopes)),
+      }),
+      v.strictObject({
+        undecided: listOf(
+          v.strictObject({
+            range: rangeSchema,
+            round: natural,
+            failedBy: listOf(identityIdSchema, 16),
+            /**
+             * Present if the range is a part that a donor has computed. Results for exactly this
+             * range are compared.
+             */
+            votes: v.optional(partVotesSchema),
+            /** The lease under which this group computes the range. No event may span two. */
+            shard: v.optional(eventIdSchema),
+          }),
+          10_000,
+        ),
+        /** Of the items from `from` to `end`, in ascending order. */
+        long: listOf(longItemSchema, longItemsPerReplyMax),
+        /** With scope 'runnable': the items that have yielded to another job. */
+        preempted: v.optional(v.array(natural)),
+        /** With scope 'runnable': the donors' records, and how many items they have to compute. */
+        tallies: v.optional(v.array(donorTallySchema)),
+        items: v.optional(natural),
+        /** With scope 'queueable': smaller parts would fill the ledger before the job ends. */
+        partItemsMin: v.optional(positive),
+      }),
+    ),
+    /** `settingVersion` and `round` are the highest so far. */
+    getFold: operation(
+      'decisions/get',
+      'local',
+      v.strictObject({ job: jobIdSchema }),
+      v.strictObject({
+        contributors: listOf(contributorSchema, 1_000),
+        surplusItems: natural,
+        clock: clockSchema,
+        unloadable: natural,
+        /** A donor's error message from loading the code; '' if it loads. */
+        loadError: text(2_000),
+        settingVersion: natural,
+        round: natural,
+        /** The position that an append or a close has to name. */
+        items: natural,
+        open: v.boolean(),
+        tail: v.nullable(eventIdSchema),
+      }),
+    ),
+
+    // Only for jobs whose results are checked by voting; empty for others.
+    /** The donors that have taken part. */
+    listReputations: operation(
+      'reputations/query',
+      'local',
+      v.strictObject({ job: jobIdSchema }),
+      v.strictObject({
+        donors: listOf(donorRecordSchema, donorRecordsMax),
+        evidence: evidenceSchema,
+        findings: v.nullable(findingsSchema),
+      }),
+    ),
+    getReputation: operation(
+      'reputations/get',
+      'local',
+      v.strictObject({
+        job: jobIdSchema,
+        identity: identityIdSchema,
+        at: v.optional(v.strictObject(aboutPart)),
+      }),
+      donorRecordSchema,
+    ),
+    /**
+     * Donors that this tab's own stored jobs have shown to be reliable, the most reliable first.
+     */
+    listReliableDonors: operation(
+      'reputations/lookup',
+      'local',
+      empty,
+      v.strictObject({ known: listOf(identityIdSchema, knownDonorsMax) }),
+    ),
+
+    /** The votes on exactly this part; null if there are none. */
+    getVotes: operation(
+      'votes/get',
+      'local',
+      v.strictObject({ job: jobIdSchema, ...aboutPart }),
+      v.strictObject({ votes: v.nullable(partVotesSchema), decided: v.boolean() }),
+    ),
+    /**
+     * The checks that the job is waiting for, and the results that this donor has yet to compare
+     * with its own.
+     */
+    listPendingChecks: operation(
+      'votes/query',
+      'local',
+      v.strictObject({ job: jobIdSchema }),
+      v.strictObject({
+        closing: listOf(closingCheckSchema, checksPerReplyMax),
+        /** Parts that this tab has voted on, and that need another donor to reach a quorum. */
+        ties: listOf(closingCheckSchema, checksPerReplyMax),
+        comparisons: listOf(comparisonSchema, checksPerReplyMax),
+      }),
+    ),
+
     /**
      * Picks a part that was decided by a single donor other than this one. `share` (0 to 1) selects
      * which.
      */
-    spotChecks: {
-      get: operation(
-        'local',
-        v.strictObject({ job: jobIdSchema, share: amount }),
-        v.strictObject({
-          part: v.nullable(v.strictObject({ range: rangeSchema, round: natural })),
-        }),
-      ),
-    },
+    pickSpotCheck: operation(
+      'spotChecks/get',
+      'local',
+      v.strictObject({ job: jobIdSchema, share: amount }),
+      v.strictObject({
+        part: v.nullable(v.strictObject({ range: rangeSchema, round: natural })),
+      }),
+    ),
+
     /** The withdrawn items, in ascending order. */
-    withdrawals: {
-      query: operation(
-        'local',
-        v.strictObject({ job: jobIdSchema, within: v.optional(rangeSchema) }),
-        v.strictObject({ ranges: v.array(rangeSchema) }),
-      ),
-    },
+    listWithdrawn: operation(
+      'withdrawals/query',
+      'local',
+      v.strictObject({ job: jobIdSchema, within: v.optional(rangeSchema) }),
+      v.strictObject({ ranges: v.array(rangeSchema) }),
+    ),
+
     /** Team contributions to all jobs known here. */
-    teams: {
-      query: operation(
-        'local',
-        empty,
-        v.strictObject({ contributions: listOf(teamContributionSchema, teamContributionsMax) }),
-      ),
-    },
+    listTeamContributions: operation(
+      'teams/query',
+      'local',
+      empty,
+      v.strictObject({ contributions: listOf(teamContributionSchema, teamContributionsMax) }),
+    ),
+
     /** What this group's members have done for the jobs in memory, as far as this tab has seen. */
-    work: { query: operation('local', empty, v.strictObject({ work: v.array(donorWorkSchema) })) },
-    ...shardResources,
-    deliveries: {
-      /** In the order of their items. Fetches nothing. */
-      query: operation(
-        'local',
-        v.strictObject({ job: jobIdSchema }),
-        v.strictObject({ deliveries: v.array(countedDeliverySchema) }),
-      ),
-      /**
-       * Fetches and verifies a bundle, and returns what its donors' events say about `ranges`; by
-       * default, about all delivered items.
-       */
-      get: operation(
-        'local',
-        v.strictObject({
-          job: jobIdSchema,
-          event: eventIdSchema,
-          ranges: v.optional(v.array(rangeSchema)),
-        }),
-        v.strictObject({
-          spans: v.array(decidedSpanSchema),
-          parts: v.array(computedPartSchema),
-          /** Voters' results that the bundle lacks. Each span has at least one other. */
-          missing: v.array(objectIdSchema),
-          convicted: v.array(identityIdSchema),
-          evidence: evidenceSchema,
-          checks: v.nullable(findingsSchema),
-        }),
-      ),
-    },
-    /** Where the values of a job's items are. */
-    batches: {
-      /**
-       * The batches that touch [from, end), in ascending order, at most `batchesPerReplyMax`.
-       * `waitMs`: how long to wait for an open job to have `end` items.
-       */
-      query: operation(
-        'local',
-        v.strictObject({
-          job: jobIdSchema,
-          from: natural,
-          end: natural,
-          waitMs: v.optional(amount),
-        }),
-        v.strictObject({ batches: listOf(inputBatchSchema, batchesPerReplyMax), items: natural }),
-      ),
-      /**
-       * Which of these appends are in effect. If two follow the same one, only one of them is
-       * (services/ledger/fold/append-chain.ts).
-       */
-      lookup: operation(
-        'local',
-        v.strictObject({ job: jobIdSchema, batches: listOf(eventIdSchema, appendsPerJobMax) }),
-        v.strictObject({ counting: listOf(eventIdSchema, appendsPerJobMax) }),
-      ),
-    },
-    events: {
-      /** The computed events in order of arrival. Repeat from `next`; an empty reply is the end. */
-      query: operation(
-        'local',
-        v.strictObject({ job: jobIdSchema, from: natural }),
-        v.strictObject({ parts: listOf(computedPartSchema, partsPerReplyMax), next: natural }),
-      ),
-      /** A page of milestones, in order of arrival. Repeat from `next` until it stops advancing. */
-      lookup: operation(
-        'local',
-        v.strictObject({ job: jobIdSchema, from: natural }),
-        v.strictObject({ milestones: v.array(milestoneSchema), next: natural }),
-      ),
-      /**
-       * Numbers, signs and stores an event, and sends it to the members. Replies when
-       * `ackStoresMin` identities hold it (or all there are, including this one), or after
-       * `ackWaitMs`. `acknowledged` counts other identities. A setting gets a version above the
-       * highest so far, and a new round gets its number here. An append or a close that does not
-       * follow the last append is 'refused'. For an `accepted` event, or with
-       * `acknowledged: false`, it replies once the event is durable here (if the store is), so that
-       * readers of results need not wait for other peers.
-       */
-      create: operation(
-        'local',
-        v.strictObject({
-          job: jobIdSchema,
-          body: eventBodySchema,
-          acknowledged: v.optional(v.literal(false)),
-          /** The event's wall time, if that is not now. */
-          at: v.optional(amount),
-        }),
-        v.strictObject({ event: eventIdSchema, acknowledged: natural }),
-      ),
-      /**
-       * Events from a member. Replies once they are durable. `refused` gives reasons by index, with
-       * the packed events after the others. Fault: 'malformed'.
-       */
-      insert: operation(
-        'member',
-        v.strictObject({ job: jobIdSchema, ...someEvents }),
-        v.strictObject({
-          held: natural,
-          refused: listOf(v.strictObject({ at: natural, why: text(200) }), eventsPerExchangeMax),
-        }),
-      ),
-    },
-    clocks: {
-      /**
-       * Anti-entropy. The reply has the events that the caller lacks (`more`: some did not fit),
-       * and the clocks here that differ, so that the caller can send what is missing here.
-       */
-      query: operation(
-        'member',
-        v.strictObject({
-          /** XOR of the ids of all jobs and events held. */
-          jobsKnown: hashSchema,
-          /**
-           * `clocks` names every job that the caller holds with `after` < id <= `until` (null: no
-           * limit). Without a window, only `same` is requested.
-           */
-          window: v.nullable(
-            v.strictObject({ after: v.nullable(jobIdSchema), until: v.nullable(jobIdSchema) }),
-          ),
-          clocks: listOf(exchange, 256),
-          /** Jobs in the window that the caller has dropped: expired, deleted or evicted. */
-          over: listOf(jobIdSchema, expiredJobsMax),
-          /** Of the jobs that it did not name, the caller wants only these. */
-          only: v.optional(selectionSchema),
-        }),
-        v.strictObject({
-          same: v.boolean(),
-          /** Without a window, unless `same`: the digests of all jobs and the unfinished ones. */
-          digests: v.optional(v.strictObject({ all: hashSchema, unfinished: hashSchema })),
-          /** This tab keeps no history, so it does not want the finished jobs that it lacks. */
-          lazy: v.optional(v.literal(true)),
-          more: v.boolean(),
-          /**
-           * The clocks of named jobs that differ here. For a job that is not known here, the clock
-           * is empty.
-           */
-          clocks: listOf(exchange, 256),
-          events: listOf(v.strictObject({ job: jobIdSchema, ...someEvents }), 64),
-          /** Jobs in the window that the caller did not name. */
-          jobs: listOf(signedJobSchema, 64),
-          /** Named jobs that were dropped here. */
-          over: listOf(jobIdSchema, expiredJobsMax),
-        }),
-      ),
-      /**
-       * Compares one node of the hash tree: returns the next digits after `prefix` under which the
-       * two peers' jobs differ.
-       */
-      lookup: operation(
-        'member',
-        v.strictObject({
-          prefix: v.pipe(v.string(), v.regex(/^[0-9a-f]{0,8}$/)),
-          /** For each next digit, a hash over those jobs (services/ledger/sync/merkle-tree.ts). */
-          children: v.pipe(
-            bytes(hashBytesOfNode * nodeChildren),
-            v.minLength(hashBytesOfNode * nodeChildren),
-          ),
-        }),
-        v.strictObject({ unlike: listOf(v.pipe(v.string(), v.regex(/^[0-9a-f]$/)), nodeChildren) }),
-      ),
-    },
+    listDonorWork: operation(
+      'work/query',
+      'local',
+      empty,
+      v.strictObject({ work: v.array(donorWorkSchema) }),
+    ),
+    ...shardOperations,
+
+    /** In the order of their items. Fetches nothing. */
+    listDeliveries: operation(
+      'deliveries/query',
+      'local',
+      v.strictObject({ job: jobIdSchema }),
+      v.strictObject({ deliveries: v.array(countedDeliverySchema) }),
+    ),
     /**
-     * Searches other groups for jobs, and stores what it finds. A caller from another group gets
-     * only what is held here.
+     * Fetches and verifies a bundle, and returns what its donors' events say about `ranges`; by
+     * default, about all delivered items.
      */
-    finds: {
-      /** This tab follows the job from then on. Fault: 'not-found'. */
-      lookup: operation('member', v.strictObject({ job: jobIdSchema }), signedJobSchema),
-      /**
-       * Fetches all jobs of a submitter, and returns the newest that are in memory. In the
-       * `background`, a tab without a disk skips the finished ones.
-       */
-      query: operation(
-        'member',
-        v.strictObject({ submitter: identityIdSchema, background: v.optional(v.literal(true)) }),
-        v.strictObject({ jobs: listOf(signedJobSchema, foundJobsMax) }),
-      ),
-    },
-    objects: {
-      /**
-       * The objects that a job's ledger names: code, shared files and input, and the results from
-       * the cursor `resultsFrom` on. `bundledIn`: the groups that hold a bundle. Released objects
-       * are left out.
-       */
-      get: operation(
-        'local',
-        v.strictObject({ job: jobIdSchema, resultsFrom: v.optional(natural) }),
-        v.strictObject({
-          inputs: v.array(objectIdSchema),
-          results: v.array(
-            v.strictObject({
-              id: objectIdSchema,
-              items: rangeSchema,
-              bundledIn: v.optional(v.array(groupIdSchema)),
-            }),
-          ),
-          next: natural,
-        }),
-      ),
-    },
-    replicas: {
-      /** Whether this tab acts for the job's home or for a standby. 'refused' for a denied job. */
-      get: operation(
-        'local',
-        v.strictObject({ job: jobIdSchema }),
-        v.strictObject({
-          leadsHome: v.boolean(),
-          isStandby: v.boolean(),
-          homes: v.array(groupIdSchema),
-        }),
-      ),
-      /**
-       * Synchronises a job with its home and standbys in other groups, and returns those that now
-       * have it.
-       */
-      update: operation(
-        'local',
-        v.strictObject({ job: jobIdSchema }),
-        v.strictObject({ groups: v.array(groupIdSchema) }),
-      ),
-      /** Synchronises a job with a group, or with one particular member of it. */
-      create: operation(
-        'local',
-        v.strictObject({ job: jobIdSchema, group: groupIdSchema, peer: v.optional(peerIdSchema) }),
-        empty,
-      ),
-    },
+    readDelivery: operation(
+      'deliveries/get',
+      'local',
+      v.strictObject({
+        job: jobIdSchema,
+        event: eventIdSchema,
+        ranges: v.optional(v.array(rangeSchema)),
+      }),
+      v.strictObject({
+        spans: v.array(decidedSpanSchema),
+        parts: v.array(computedPartSchema),
+        /** Voters' results that the bundle lacks. Each span has at least one other. */
+        missing: v.array(objectIdSchema),
+        convicted: v.array(identityIdSchema),
+        evidence: evidenceSchema,
+        checks: v.nullable(findingsSchema),
+      }),
+    ),
+
+    // Where the values of a job's items are.
+    /**
+     * The batches that touch [from, end), in ascending order, at most `batchesPerReplyMax`.
+     * `waitMs`: how long to wait for an open job to have `end` items.
+     */
+    listBatches: operation(
+      'batches/query',
+      'local',
+      v.strictObject({
+        job: jobIdSchema,
+        from: natural,
+        end: natural,
+        waitMs: v.optional(amount),
+      }),
+      v.strictObject({ batches: listOf(inputBatchSchema, batchesPerReplyMax), items: natural }),
+    ),
+    /**
+     * Which of these appends are in effect. If two follow the same one, only one of them is
+     * (services/ledger/fold/append-chain.ts).
+     */
+    listEffectiveAppends: operation(
+      'batches/lookup',
+      'local',
+      v.strictObject({ job: jobIdSchema, batches: listOf(eventIdSchema, appendsPerJobMax) }),
+      v.strictObject({ counting: listOf(eventIdSchema, appendsPerJobMax) }),
+    ),
+
+    /** The computed events in order of arrival. Repeat from `next`; an empty reply is the end. */
+    listComputedParts: operation(
+      'events/query',
+      'local',
+      v.strictObject({ job: jobIdSchema, from: natural }),
+      v.strictObject({ parts: listOf(computedPartSchema, partsPerReplyMax), next: natural }),
+    ),
+    /** A page of milestones, in order of arrival. Repeat from `next` until it stops advancing. */
+    listMilestones: operation(
+      'events/lookup',
+      'local',
+      v.strictObject({ job: jobIdSchema, from: natural }),
+      v.strictObject({ milestones: v.array(milestoneSchema), next: natural }),
+    ),
+    /**
+     * Numbers, signs and stores an event, and sends it to the members. Replies when
+     * `ackStoresMin` identities hold it (or all there are, including this one), or after
+     * `ackWaitMs`. `acknowledged` counts other identities. A setting gets a version above the
+     * highest so far, and a new round gets its number here. An append or a close that does not
+     * follow the last append is 'refused'. For an `accepted` event, or with
+     * `acknowledged: false`, it replies once the event is durable here (if the store is), so that
+     * readers of results need not wait for other peers.
+     */
+    createEvent: operation(
+      'events/create',
+      'local',
+      v.strictObject({
+        job: jobIdSchema,
+        body: eventBodySchema,
+        acknowledged: v.optional(v.literal(false)),
+        /** The event's wall time, if that is not now. */
+        at: v.optional(amount),
+      }),
+      v.strictObject({ event: eventIdSchema, acknowledged: natural }),
+    ),
+    /**
+     * Events from a member. Replies once they are durable. `refused` gives reasons by index, with
+     * the packed events after the others. Fault: 'malformed'.
+     */
+    storeEvents: operation(
+      'events/insert',
+      'member',
+      v.strictObject({ job: jobIdSchema, ...someEvents }),
+      v.strictObject({
+        held: natural,
+        refused: listOf(v.strictObject({ at: natural, why: text(200) }), eventsPerExchangeMax),
+      }),
+    ),
+
+    /**
+     * Anti-entropy. The reply has the events that the caller lacks (`more`: some did not fit),
+     * and the clocks here that differ, so that the caller can send what is missing here.
+     */
+    exchangeClocks: operation(
+      'clocks/query',
+      'member',
+      v.strictObject({
+        /** XOR of the ids of all jobs and events held. */
+        jobsKnown: hashSchema,
+        /**
+         * `clocks` names every job that the caller holds with `after` < id <= `until` (null: no
+         * limit). Without a window, only `same` is requested.
+         */
+        window: v.nullable(
+          v.strictObject({ after: v.nullable(jobIdSchema), until: v.nullable(jobIdSchema) }),
+        ),
+        clocks: listOf(exchange, 256),
+        /** Jobs in the window that the caller has dropped: expired, deleted or evicted. */
+        over: listOf(jobIdSchema, expiredJobsMax),
+        /** Of the jobs that it did not name, the caller wants only these. */
+        only: v.optional(selectionSchema),
+      }),
+      v.strictObject({
+        same: v.boolean(),
+        /** Without a window, unless `same`: the digests of all jobs and the unfinished ones. */
+        digests: v.optional(v.strictObject({ all: hashSchema, unfinished: hashSchema })),
+        /** This tab keeps no history, so it does not want the finished jobs that it lacks. */
+        lazy: v.optional(v.literal(true)),
+        more: v.boolean(),
+        /**
+         * The clocks of named jobs that differ here. For a job that is not known here, the clock
+         * is empty.
+         */
+        clocks: listOf(exchange, 256),
+        events: listOf(v.strictObject({ job: jobIdSchema, ...someEvents }), 64),
+        /** Jobs in the window that the caller did not name. */
+        jobs: listOf(signedJobSchema, 64),
+        /** Named jobs that were dropped here. */
+        over: listOf(jobIdSchema, expiredJobsMax),
+      }),
+    ),
+    /**
+     * Compares one node of the hash tree: returns the next digits after `prefix` under which the
+     * two peers' jobs differ.
+     */
+    compareTreeNode: operation(
+      'clocks/lookup',
+      'member',
+      v.strictObject({
+        prefix: v.pipe(v.string(), v.regex(/^[0-9a-f]{0,8}$/)),
+        /** For each next digit, a hash over those jobs (services/ledger/sync/merkle-tree.ts). */
+        children: v.pipe(
+          bytes(hashBytesOfNode * nodeChildren),
+          v.minLength(hashBytesOfNode * nodeChildren),
+        ),
+      }),
+      v.strictObject({ unlike: listOf(v.pipe(v.string(), v.regex(/^[0-9a-f]$/)), nodeChildren) }),
+    ),
+
+    // Searches other groups for jobs, and stores what it finds. A caller from another group gets
+    // only what is held here.
+    /** This tab follows the job from then on. Fault: 'not-found'. */
+    findJob: operation(
+      'finds/lookup',
+      'member',
+      v.strictObject({ job: jobIdSchema }),
+      signedJobSchema,
+    ),
+    /**
+     * Fetches all jobs of a submitter, and returns the newest that are in memory. In the
+     * `background`, a tab without a disk skips the finished ones.
+     */
+    findJobs: operation(
+      'finds/query',
+      'member',
+      v.strictObject({ submitter: identityIdSchema, background: v.optional(v.literal(true)) }),
+      v.strictObject({ jobs: listOf(signedJobSchema, foundJobsMax) }),
+    ),
+
+    /**
+     * The objects that a job's ledger names: code, shared files and input, and the results from
+     * the cursor `resultsFrom` on. `bundledIn`: the groups that hold a bundle. Released objects
+     * are left out.
+     */
+    listObjects: operation(
+      'objects/get',
+      'local',
+      v.strictObject({ job: jobIdSchema, resultsFrom: v.optional(natural) }),
+      v.strictObject({
+        inputs: v.array(objectIdSchema),
+        results: v.array(
+          v.strictObject({
+            id: objectIdSchema,
+            items: rangeSchema,
+            bundledIn: v.optional(v.array(groupIdSchema)),
+          }),
+        ),
+        next: natural,
+      }),
+    ),
+
+    /** Whether this tab acts for the job's home or for a standby. 'refused' for a denied job. */
+    getReplicaRole: operation(
+      'replicas/get',
+      'local',
+      v.strictObject({ job: jobIdSchema }),
+      v.strictObject({
+        leadsHome: v.boolean(),
+        isStandby: v.boolean(),
+        homes: v.array(groupIdSchema),
+      }),
+    ),
+    /**
+     * Synchronises a job with its home and standbys in other groups, and returns those that now
+     * have it.
+     */
+    syncReplicas: operation(
+      'replicas/update',
+      'local',
+      v.strictObject({ job: jobIdSchema }),
+      v.strictObject({ groups: v.array(groupIdSchema) }),
+    ),
+    /** Synchronises a job with a group, or with one particular member of it. */
+    syncWithGroup: operation(
+      'replicas/create',
+      'local',
+      v.strictObject({ job: jobIdSchema, group: groupIdSchema, peer: v.optional(peerIdSchema) }),
+      empty,
+    ),
+
     /** The groups that this tab represents. */
-    representedGroups: {
-      query: operation(
-        'member',
-        empty,
-        v.strictObject({ groups: listOf(groupIdSchema, groupAliasesMax) }),
-      ),
-    },
+    listRepresentedGroups: operation(
+      'representedGroups/query',
+      'member',
+      empty,
+      v.strictObject({ groups: listOf(groupIdSchema, groupAliasesMax) }),
+    ),
+
+    // Equal clocks with different digests mean that an author has signed two events with one
+    // number. Both are found and stored.
+    /** Takes a digest for each author, and returns the authors whose digest differs here. */
+    compareAuthors: operation(
+      'forks/query',
+      'member',
+      v.strictObject({ job: jobIdSchema, actors: v.record(peerIdSchema, hashSchema) }),
+      v.strictObject({ actors: listOf(peerIdSchema, actorsPerJobMax) }),
+    ),
     /**
-     * Equal clocks with different digests mean that an author has signed two events with one
-     * number. Both are found and stored.
+     * Takes the XOR of the event ids for each number from `from` on, 32 bytes each, and returns
+     * the events held here at numbers that differ.
      */
-    forks: {
-      /** Takes a digest for each author, and returns the authors whose digest differs here. */
-      query: operation(
-        'member',
-        v.strictObject({ job: jobIdSchema, actors: v.record(peerIdSchema, hashSchema) }),
-        v.strictObject({ actors: listOf(peerIdSchema, actorsPerJobMax) }),
-      ),
-      /**
-       * Takes the XOR of the event ids for each number from `from` on, 32 bytes each, and returns
-       * the events held here at numbers that differ.
-       */
-      lookup: operation(
-        'member',
-        v.strictObject({
-          job: jobIdSchema,
-          actor: peerIdSchema,
-          from: positive,
-          digests: bytes(32 * forkNumbersMax),
-        }),
-        v.strictObject({ events: listOf(signedEventSchema, eventsPerExchangeMax) }),
-      ),
-    },
+    fetchForkedEvents: operation(
+      'forks/lookup',
+      'member',
+      v.strictObject({
+        job: jobIdSchema,
+        actor: peerIdSchema,
+        from: positive,
+        digests: bytes(32 * forkNumbersMax),
+      }),
+      v.strictObject({ events: listOf(signedEventSchema, eventsPerExchangeMax) }),
+    ),
   },
   publishes: {
     /**

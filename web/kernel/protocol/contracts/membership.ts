@@ -93,47 +93,61 @@ const neighbourhoodSchema = v.strictObject({
 
 export const membershipContract = contract({
   name: 'membership',
-  resources: {
-    /** The kernel replies to probes itself. Both directions carry gossip. */
-    probes: {
-      query: operation('member', probe, gossip),
-      /** Asks another member to probe `target` for this tab. */
-      lookup: operation(
-        'member',
-        v.strictObject({ target: peerIdSchema }),
-        v.strictObject({ alive: v.boolean() }),
-      ),
-    },
+  operations: {
+    // The kernel replies to probes itself. Both directions carry gossip.
+    probe: operation('probes/query', 'member', probe, gossip),
+    /** Asks another member to probe `target` for this tab. */
+    probeIndirectly: operation(
+      'probes/lookup',
+      'member',
+      v.strictObject({ target: peerIdSchema }),
+      v.strictObject({ alive: v.boolean() }),
+    ),
+
+    // `leave` is a graceful leave: the member is removed immediately. `moved`: it has joined
+    // another group, so its links stay open.
+    getView: operation('members/query', 'local', empty, groupViewSchema),
     /**
-     * `delete` is a graceful leave: the member is removed immediately. `moved`: it has joined
-     * another group, so its links stay open.
+     * Replies once every member that the directory named has been contacted or found unreachable.
+     * Until then, a lookup that finds nothing in the group is inconclusive.
      */
-    members: {
-      query: operation('local', empty, groupViewSchema),
-      /**
-       * Replies once every member that the directory named has been contacted or found unreachable.
-       * Until then, a lookup that finds nothing in the group is inconclusive.
-       */
-      lookup: operation('local', empty, empty),
-      delete: operation('member', v.strictObject({ moved: v.optional(v.literal(true)) }), empty),
-    },
+    awaitContacts: operation('members/lookup', 'local', empty, empty),
+    leave: operation(
+      'members/delete',
+      'member',
+      v.strictObject({ moved: v.optional(v.literal(true)) }),
+      empty,
+    ),
+
     /**
      * How many peers of the group are online, by the directory, but cannot be reached by this tab
      * or any member it knows.
      */
-    unreached: { query: operation('local', empty, v.strictObject({ peers: natural })) },
+    countUnreached: operation(
+      'unreached/query',
+      'local',
+      empty,
+      v.strictObject({ peers: natural }),
+    ),
+
     /** A dormant tab leaves its group and closes its links. Only the tracker can reach it. */
-    presence: { replace: operation('local', v.strictObject({ isDormant: v.boolean() }), empty) },
+    setPresence: operation(
+      'presence/replace',
+      'local',
+      v.strictObject({ isDormant: v.boolean() }),
+      empty,
+    ),
+
     /** This tab's offer, as set by resources. */
-    offer: { replace: operation('local', offerSchema, empty) },
+    setOffer: operation('offer/replace', 'local', offerSchema, empty),
+
     /** Whether this tab knows of unfinished work, for which failures must be detected quickly. */
-    work: {
-      update: operation(
-        'local',
-        v.strictObject({ kind: v.picklist(['jobs', 'apps']), pending: v.boolean() }),
-        empty,
-      ),
-    },
+    reportWork: operation(
+      'work/update',
+      'local',
+      v.strictObject({ kind: v.picklist(['jobs', 'apps']), pending: v.boolean() }),
+      empty,
+    ),
   },
   publishes: {
     view: groupViewSchema,

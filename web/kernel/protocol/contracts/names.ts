@@ -41,16 +41,21 @@ export const nameStatement = (
 
 export const namesContract = contract({
   name: 'names',
-  resources: {
-    own: { replace: operation('local', v.strictObject({ name: nameText, at: natural }), empty) },
-    known: {
-      /** From the roster: names that their users have reported themselves, or '' for none. */
-      update: operation('local', v.strictObject({ names: namesSchema }), empty),
-      /** The same as the publication. */
-      query: operation('local', empty, v.strictObject({ names: namesSchema })),
-    },
+  operations: {
+    setOwnName: operation(
+      'own/replace',
+      'local',
+      v.strictObject({ name: nameText, at: natural }),
+      empty,
+    ),
+
+    /** From the roster: names that their users have reported themselves, or '' for none. */
+    recordNames: operation('known/update', 'local', v.strictObject({ names: namesSchema }), empty),
+    /** The same as the publication. */
+    listNames: operation('known/query', 'local', empty, v.strictObject({ names: namesSchema })),
+
     /** Names cannot be pulled, so the sender decides how far they spread. */
-    gossip: { insert: gossipOperations.insert },
+    pushGossip: gossipOperations.pushGossip,
   },
   publishes: {
     /** Only identities that have a name. */

@@ -51,94 +51,102 @@ export type Obstacle = (typeof obstacles)[number];
 
 export const networkContract = contract({
   name: 'network',
-  resources: {
-    links: {
-      /**
-       * Dials and authenticates a peer. Replies once the link is usable, immediately if one exists.
-       */
-      insert: operation('local', v.strictObject({ peer: peerIdSchema }), linkSchema),
-      delete: operation('local', v.strictObject({ peer: peerIdSchema }), empty),
-      /**
-       * Links to all other peers are on demand: at `linksMax`, the least recently used idle one is
-       * evicted.
-       */
-      update: operation(
-        'local',
-        v.strictObject({ members: v.array(peerIdSchema), bridgeEnds: v.array(peerIdSchema) }),
-        empty,
-      ),
-      /**
-       * Replaces stalled links, and closes on-demand ones that are idle for `foreignLinkIdleMs`.
-       */
-      drop: operation('local', empty, empty),
-      query: operation(
-        'local',
-        empty,
-        v.strictObject({ links: listOf(linkSchema, groupPeersMax * 4) }),
-      ),
-    },
+  operations: {
+    /**
+     * Dials and authenticates a peer. Replies once the link is usable, immediately if one exists.
+     */
+    connect: operation('links/insert', 'local', v.strictObject({ peer: peerIdSchema }), linkSchema),
+    disconnect: operation('links/delete', 'local', v.strictObject({ peer: peerIdSchema }), empty),
+    /**
+     * Links to all other peers are on demand: at `linksMax`, the least recently used idle one is
+     * evicted.
+     */
+    pinLinks: operation(
+      'links/update',
+      'local',
+      v.strictObject({ members: v.array(peerIdSchema), bridgeEnds: v.array(peerIdSchema) }),
+      empty,
+    ),
+    /**
+     * Replaces stalled links, and closes on-demand ones that are idle for `foreignLinkIdleMs`.
+     */
+    pruneLinks: operation('links/drop', 'local', empty, empty),
+    listLinks: operation(
+      'links/query',
+      'local',
+      empty,
+      v.strictObject({ links: listOf(linkSchema, groupPeersMax * 4) }),
+    ),
+
     /** While it is off, there are no links, and none can be opened from either side. */
-    transport: { replace: operation('local', v.strictObject({ isOn: v.boolean() }), empty) },
-    routes: {
-      /**
-       * Null for a link whose route is unknown. `obstacle` is that of the last dial that found no
-       * route.
-       */
-      query: operation(
-        'local',
-        empty,
-        v.strictObject({
-          routes: listOf(
-            v.strictObject({ peer: peerIdSchema, route: v.nullable(v.picklist(linkRoutes)) }),
-            groupPeersMax * 4,
-          ),
-          obstacle: v.nullable(v.picklist(obstacles)),
-        }),
-      ),
-    },
-    transfers: {
-      /**
-       * For each of these peers, null if there is no link; else the ms since its last message (data
-       * counts if it sent any message in the last six seconds), and the ms since its last data
-       * (null: never). Also, over all links, the ms since the last data, and the peak rate of the
-       * last minutes in bytes per second.
-       */
-      query: operation(
-        'local',
-        v.strictObject({ peers: listOf(peerIdSchema, groupPeersMax * 4) }),
-        v.strictObject({
-          links: listOf(
-            v.nullable(v.strictObject({ heardMsAgo: amount, dataMsAgo: v.nullable(amount) })),
-            groupPeersMax * 4,
-          ),
-          dataMsAgo: v.nullable(amount),
-          best: amount,
-        }),
-      ),
-    },
+    switchTransport: operation(
+      'transport/replace',
+      'local',
+      v.strictObject({ isOn: v.boolean() }),
+      empty,
+    ),
+
+    /**
+     * Null for a link whose route is unknown. `obstacle` is that of the last dial that found no
+     * route.
+     */
+    listRoutes: operation(
+      'routes/query',
+      'local',
+      empty,
+      v.strictObject({
+        routes: listOf(
+          v.strictObject({ peer: peerIdSchema, route: v.nullable(v.picklist(linkRoutes)) }),
+          groupPeersMax * 4,
+        ),
+        obstacle: v.nullable(v.picklist(obstacles)),
+      }),
+    ),
+
+    /**
+     * For each of these peers, null if there is no link; else the ms since its last message (data
+     * counts if it sent any message in the last six seconds), and the ms since its last data
+     * (null: never). Also, over all links, the ms since the last data, and the peak rate of the
+     * last minutes in bytes per second.
+     */
+    getLinkActivity: operation(
+      'transfers/query',
+      'local',
+      v.strictObject({ peers: listOf(peerIdSchema, groupPeersMax * 4) }),
+      v.strictObject({
+        links: listOf(
+          v.nullable(v.strictObject({ heardMsAgo: amount, dataMsAgo: v.nullable(amount) })),
+          groupPeersMax * 4,
+        ),
+        dataMsAgo: v.nullable(amount),
+        best: amount,
+      }),
+    ),
+
     /** The directory has placed this tab in a group, which self.group() returns from now on. */
-    group: { replace: operation('local', v.strictObject({ group: groupIdSchema }), empty) },
-    /** Signaling through members and bridges, for when the server is unavailable. */
-    introductions: {
-      /**
-       * Whether this tab could forward a message to that peer, over its own link or through one
-       * neighbour.
-       */
-      query: operation(
-        'member',
-        v.strictObject({ peer: peerIdSchema }),
-        v.strictObject({ reaches: v.boolean() }),
-      ),
-      /**
-       * An offer from `from` to `to`. `to` answers it; any other peer forwards it, but only if it
-       * comes from `from` itself.
-       */
-      create: operation(
-        'member',
-        v.strictObject({ to: peerIdSchema, from: peerIdSchema, offer: text(offerCharsMax) }),
-        v.strictObject({ answer: text(offerCharsMax) }),
-      ),
-    },
+    setGroup: operation('group/replace', 'local', v.strictObject({ group: groupIdSchema }), empty),
+
+    // Signaling through members and bridges, for when the server is unavailable.
+    /**
+     * Whether this tab could forward a message to that peer, over its own link or through one
+     * neighbour.
+     */
+    canIntroduce: operation(
+      'introductions/query',
+      'member',
+      v.strictObject({ peer: peerIdSchema }),
+      v.strictObject({ reaches: v.boolean() }),
+    ),
+    /**
+     * An offer from `from` to `to`. `to` answers it; any other peer forwards it, but only if it
+     * comes from `from` itself.
+     */
+    introduce: operation(
+      'introductions/create',
+      'member',
+      v.strictObject({ to: peerIdSchema, from: peerIdSchema, offer: text(offerCharsMax) }),
+      v.strictObject({ answer: text(offerCharsMax) }),
+    ),
   },
   publishes: {
     /** All open links, on every change. */

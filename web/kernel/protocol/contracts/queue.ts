@@ -90,196 +90,208 @@ const itemsOfJob = v.strictObject({ job: jobIdSchema, range: rangeSchema });
 
 export const queueContract = contract({
   name: 'queue',
-  resources: {
-    records: {
-      /**
-       * For the steward or the submitter: appends these ranges in order, as one new lineage.
-       * Replies when a majority of the holders has them durably.
-       */
-      create: operation(
-        'local',
+  operations: {
+    /**
+     * For the steward or the submitter: appends these ranges in order, as one new lineage.
+     * Replies when a majority of the holders has them durably.
+     */
+    appendParts: operation(
+      'records/create',
+      'local',
+      v.strictObject({
+        job: jobIdSchema,
+        round: natural,
+        ranges: v.pipe(listOf(rangeSchema, 1_024), v.minLength(1)),
+      }),
+      v.strictObject({
+        lineage: text(80),
+        acknowledged: natural,
+        holders: listOf(storeIdSchema, 16),
+      }),
+    ),
+    /**
+     * Announces parts to a member. A holder named in them gets its slices, and stores them
+     * durably before it replies. Invalid parts are refused individually, and `why` gives the
+     * reason for the first.
+     */
+    announceParts: operation(
+      'records/insert',
+      'member',
+      labelsSchema,
+      v.strictObject({ kept: natural, refused: natural, why: text(200) }),
+    ),
+    /** The records of a job, as this tab knows them. */
+    listRecords: operation(
+      'records/query',
+      'local',
+      v.strictObject({ job: jobIdSchema }),
+      v.strictObject({ records: listOf(recordViewSchema, recordsPerJobMax) }),
+    ),
+    /**
+     * A new member asks for the labels of unfinished jobs: the next `max` after `after`, sorted
+     * by record id, without slices.
+     */
+    pullLabels: operation(
+      'records/lookup',
+      'member',
+      v.strictObject({ after: v.nullable(recordIdSchema), max: positive }),
+      v.strictObject({ appends: listOf(labelsSchema, recordsPerMessageMax) }),
+    ),
+    /** The owner is done with the record (rule 5c). Refused if the fencing number is outdated. */
+    deleteRecord: operation(
+      'records/delete',
+      'member',
+      v.strictObject({ record: recordIdSchema, fence: natural }),
+      empty,
+    ),
+
+    /**
+     * The first half of lock-read-delete: replies with the slice, a lease and a fencing number,
+     * which are durable by then; or with the reason for a refusal.
+     */
+    acquireLock: operation(
+      'locks/create',
+      'member',
+      v.strictObject({ record: recordIdSchema }),
+      v.variant('granted', [
         v.strictObject({
-          job: jobIdSchema,
-          round: natural,
-          ranges: v.pipe(listOf(rangeSchema, 1_024), v.minLength(1)),
+          granted: v.literal(true),
+          fence: positive,
+          leaseMs: positive,
+          slice: bytes(recordSliceBytesMax),
         }),
         v.strictObject({
-          lineage: text(80),
-          acknowledged: natural,
-          holders: listOf(storeIdSchema, 16),
+          granted: v.literal(false),
+          why: v.picklist(['leased', 'decided', 'unknown', 'ended']),
+          /** How long the present lease still runs; 0 if there is none. */
+          retryMs: amount,
+          owner: v.nullable(peerIdSchema),
         }),
-      ),
-      /**
-       * Announces parts to a member. A holder named in them gets its slices, and stores them
-       * durably before it replies. Invalid parts are refused individually, and `why` gives the
-       * reason for the first.
-       */
-      insert: operation(
-        'member',
-        labelsSchema,
-        v.strictObject({ kept: natural, refused: natural, why: text(200) }),
-      ),
-      /** The records of a job, as this tab knows them. */
-      query: operation(
-        'local',
-        v.strictObject({ job: jobIdSchema }),
-        v.strictObject({ records: listOf(recordViewSchema, recordsPerJobMax) }),
-      ),
-      /**
-       * A new member asks for the labels of unfinished jobs: the next `max` after `after`, sorted
-       * by record id, without slices.
-       */
-      lookup: operation(
-        'member',
-        v.strictObject({ after: v.nullable(recordIdSchema), max: positive }),
-        v.strictObject({ appends: listOf(labelsSchema, recordsPerMessageMax) }),
-      ),
-      /** The owner is done with the record (rule 5c). Refused if the fencing number is outdated. */
-      delete: operation(
-        'member',
-        v.strictObject({ record: recordIdSchema, fence: natural }),
-        empty,
-      ),
-    },
-    locks: {
-      /**
-       * The first half of lock-read-delete: replies with the slice, a lease and a fencing number,
-       * which are durable by then; or with the reason for a refusal.
-       */
-      create: operation(
-        'member',
-        v.strictObject({ record: recordIdSchema }),
-        v.variant('granted', [
-          v.strictObject({
-            granted: v.literal(true),
-            fence: positive,
-            leaseMs: positive,
-            slice: bytes(recordSliceBytesMax),
-          }),
-          v.strictObject({
-            granted: v.literal(false),
-            why: v.picklist(['leased', 'decided', 'unknown', 'ended']),
-            /** How long the present lease still runs; 0 if there is none. */
-            retryMs: amount,
-            owner: v.nullable(peerIdSchema),
-          }),
-        ]),
-      ),
-      /** Renews leases. The reply lists those that are still held. */
-      update: operation(
-        'member',
-        v.strictObject({
-          locks: listOf(v.strictObject({ record: recordIdSchema, fence: positive }), 256),
-        }),
-        v.strictObject({ renewed: listOf(recordIdSchema, 256) }),
-      ),
-      /** Releases leases. */
-      delete: operation(
-        'member',
-        v.strictObject({
-          locks: listOf(v.strictObject({ record: recordIdSchema, fence: positive }), 256),
-        }),
-        empty,
-      ),
-    },
+      ]),
+    ),
+    /** Renews leases. The reply lists those that are still held. */
+    renewLocks: operation(
+      'locks/update',
+      'member',
+      v.strictObject({
+        locks: listOf(v.strictObject({ record: recordIdSchema, fence: positive }), 256),
+      }),
+      v.strictObject({ renewed: listOf(recordIdSchema, 256) }),
+    ),
+    /** Releases leases. */
+    releaseLocks: operation(
+      'locks/delete',
+      'member',
+      v.strictObject({
+        locks: listOf(v.strictObject({ record: recordIdSchema, fence: positive }), 256),
+      }),
+      empty,
+    ),
+
     /**
      * A claimant announces what it owns, so that others claim something else. This is only
      * advisory.
      */
-    hints: {
-      update: operation(
-        'member',
-        v.strictObject({
-          owned: listOf(recordIdSchema, 64),
-          released: listOf(recordIdSchema, 64),
-          /**
-           * Records that a majority of their holders no longer has, because they are done or lost.
-           * They need not be claimed again.
-           */
-          ended: listOf(recordIdSchema, 64),
-          /** Only the recipient is told of these releases, so it need not wait for its slot. */
-          isSuccessor: v.optional(v.literal(true)),
-        }),
-        empty,
-      ),
-    },
-    runs: {
-      /** All long runs of the sender, valid for one lease. This tab's own go to every member. */
-      replace: operation('member', announcedRunsSchema, empty),
-      /** The members with a run that includes the item, and is not paused. */
-      query: operation(
-        'local',
-        v.strictObject({ job: jobIdSchema, item: natural, round: natural }),
-        v.strictObject({ peers: v.array(peerIdSchema) }),
-      ),
-    },
-    /** Where the states of unfinished items are, for jobs whose manifest has `checkpoints`. */
-    checkpoints: {
-      /**
-       * Records a checkpoint of an item that this tab has claimed and whose state it has stored.
-       * `kept`: enough identities have acknowledged it. 'conflict' if others were further and
-       * members have dropped some of these objects: send them again.
-       */
-      create: operation('local', newCheckpointSchema, v.strictObject({ kept: v.boolean() })),
-      /** Durable before the reply. Refused unless the sender owns or runs the item. */
-      insert: operation('member', checkpointSchema, empty),
-      /** One member's checkpoints for these items. */
-      query: operation('member', itemsOfJob, checkpoints),
-      /**
-       * The group's checkpoints for these items, each item's furthest first. `ends`: the last one
-       * of each donor's run.
-       */
-      lookup: operation(
-        'local',
-        itemsOfJob,
-        v.strictObject({ ...checkpoints.entries, ends: checkpoints.entries.checkpoints }),
-      ),
-    },
-    /** This donor's checkpoints of states that only its own store has, one for each item. */
-    localCheckpoints: {
-      /** Durable before the reply. Deletes the state that it replaces. */
-      replace: operation('local', newCheckpointSchema, empty),
-      query: operation('local', itemsOfJob, checkpoints),
-    },
+    hintClaims: operation(
+      'hints/update',
+      'member',
+      v.strictObject({
+        owned: listOf(recordIdSchema, 64),
+        released: listOf(recordIdSchema, 64),
+        /**
+         * Records that a majority of their holders no longer has, because they are done or lost.
+         * They need not be claimed again.
+         */
+        ended: listOf(recordIdSchema, 64),
+        /** Only the recipient is told of these releases, so it need not wait for its slot. */
+        isSuccessor: v.optional(v.literal(true)),
+      }),
+      empty,
+    ),
+
+    /** All long runs of the sender, valid for one lease. This tab's own go to every member. */
+    announceRuns: operation('runs/replace', 'member', announcedRunsSchema, empty),
+    /** The members with a run that includes the item, and is not paused. */
+    listRunners: operation(
+      'runs/query',
+      'local',
+      v.strictObject({ job: jobIdSchema, item: natural, round: natural }),
+      v.strictObject({ peers: v.array(peerIdSchema) }),
+    ),
+
+    // Where the states of unfinished items are, for jobs whose manifest has `checkpoints`.
     /**
-     * In a job checked by intervals: the chain of checkpoints that leads to this one. `query` asks
-     * one member, `lookup` all.
+     * Records a checkpoint of an item that this tab has claimed and whose state it has stored.
+     * `kept`: enough identities have acknowledged it. 'conflict' if others were further and
+     * members have dropped some of these objects: send them again.
      */
-    trails: {
-      query: operation('member', checkpointSchema, checkpoints),
-      lookup: operation('local', checkpointSchema, checkpoints),
-    },
-    /** This tab's own claims. The queue renews them until they are deleted. */
-    claims: {
-      /**
-       * Claims the next part of `jobs`, which are in order of preference; null if none was
-       * available. `tried`: holders were asked for one, whatever they replied. `delaysMs`: for
-       * each job, how long a newly free part is left to others.
-       */
-      create: operation(
-        'local',
-        v.strictObject({
-          jobs: listOf(jobIdSchema, jobsMax),
-          delaysMs: v.optional(listOf(amount, jobsMax)),
-        }),
-        v.strictObject({ claim: v.nullable(claimSchema), tried: v.boolean(), waiting: natural }),
-      ),
-      query: operation('local', empty, v.strictObject({ claims: listOf(claimSchema, 1_024) })),
-      /**
-       * 'done' deletes the record at its holders, 'release' unlocks it. This tab does not claim it
-       * again for `avoidMs`; `successor` gets a head start.
-       */
-      delete: operation(
-        'local',
-        v.strictObject({
-          record: recordIdSchema,
-          how: v.picklist(['done', 'release']),
-          avoidMs: v.optional(amount),
-          successor: v.optional(peerIdSchema),
-        }),
-        empty,
-      ),
-    },
+    recordCheckpoint: operation(
+      'checkpoints/create',
+      'local',
+      newCheckpointSchema,
+      v.strictObject({ kept: v.boolean() }),
+    ),
+    /** Durable before the reply. Refused unless the sender owns or runs the item. */
+    storeCheckpoint: operation('checkpoints/insert', 'member', checkpointSchema, empty),
+    /** One member's checkpoints for these items. */
+    listCheckpoints: operation('checkpoints/query', 'member', itemsOfJob, checkpoints),
+    /**
+     * The group's checkpoints for these items, each item's furthest first. `ends`: the last one
+     * of each donor's run.
+     */
+    findCheckpoints: operation(
+      'checkpoints/lookup',
+      'local',
+      itemsOfJob,
+      v.strictObject({ ...checkpoints.entries, ends: checkpoints.entries.checkpoints }),
+    ),
+
+    // This donor's checkpoints of states that only its own store has, one for each item.
+    /** Durable before the reply. Deletes the state that it replaces. */
+    setLocalCheckpoint: operation('localCheckpoints/replace', 'local', newCheckpointSchema, empty),
+    listLocalCheckpoints: operation('localCheckpoints/query', 'local', itemsOfJob, checkpoints),
+
+    // In a job checked by intervals: the chain of checkpoints that leads to this one. `getTrail` asks
+    // one member, `findTrail` all.
+    getTrail: operation('trails/query', 'member', checkpointSchema, checkpoints),
+    findTrail: operation('trails/lookup', 'local', checkpointSchema, checkpoints),
+
+    // This tab's own claims. The queue renews them until they are deleted.
+    /**
+     * Claims the next part of `jobs`, which are in order of preference; null if none was
+     * available. `tried`: holders were asked for one, whatever they replied. `delaysMs`: for
+     * each job, how long a newly free part is left to others.
+     */
+    claim: operation(
+      'claims/create',
+      'local',
+      v.strictObject({
+        jobs: listOf(jobIdSchema, jobsMax),
+        delaysMs: v.optional(listOf(amount, jobsMax)),
+      }),
+      v.strictObject({ claim: v.nullable(claimSchema), tried: v.boolean(), waiting: natural }),
+    ),
+    listClaims: operation(
+      'claims/query',
+      'local',
+      empty,
+      v.strictObject({ claims: listOf(claimSchema, 1_024) }),
+    ),
+    /**
+     * 'done' deletes the record at its holders, 'release' unlocks it. This tab does not claim it
+     * again for `avoidMs`; `successor` gets a head start.
+     */
+    endClaim: operation(
+      'claims/delete',
+      'local',
+      v.strictObject({
+        record: recordIdSchema,
+        how: v.picklist(['done', 'release']),
+        avoidMs: v.optional(amount),
+        successor: v.optional(peerIdSchema),
+      }),
+      empty,
+    ),
   },
   publishes: {
     /** Claims that have lost their lease, or whose items turn out to be running already. */

@@ -160,64 +160,66 @@ export type WorkerCounts = v.InferOutput<typeof workerCountsSchema>;
 
 export const resourcesContract = contract({
   name: 'resources',
-  resources: {
-    state: { get: operation('local', empty, resourceStateSchema) },
-    limits: { update: operation('local', v.partial(limitsSchema), resourceStateSchema) },
+  operations: {
+    getState: operation('state/get', 'local', empty, resourceStateSchema),
+
+    setLimits: operation('limits/update', 'local', v.partial(limitsSchema), resourceStateSchema),
+
     /** Pauses all work for this long; 0 ends the pause. Persisted in the store. */
-    pause: {
-      replace: operation(
-        'local',
-        v.strictObject({ ms: v.pipe(amount, v.maxValue(pauseMsMax)) }),
-        resourceStateSchema,
-      ),
-    },
+    pause: operation(
+      'pause/replace',
+      'local',
+      v.strictObject({ ms: v.pipe(amount, v.maxValue(pauseMsMax)) }),
+      resourceStateSchema,
+    ),
+
     /**
      * Computes the user's own job even while the machine is in use, and without consent to donate,
      * until it has ended or this is set to null. Persisted in the store.
      */
-    anyway: {
-      replace: operation(
-        'local',
-        v.strictObject({ job: v.nullable(jobIdSchema) }),
-        resourceStateSchema,
-      ),
-    },
+    forceJob: operation(
+      'anyway/replace',
+      'local',
+      v.strictObject({ job: v.nullable(jobIdSchema) }),
+      resourceStateSchema,
+    ),
+
     /** From the services that use the machine. Each sends only its own fields. */
-    activity: {
-      update: operation(
-        'local',
-        v.partial(
-          v.strictObject({
-            workers: workerCountsSchema,
-            itemsPerSecond: amount,
-            storedBytes: natural,
-            evictableBytes: natural,
-          }),
-        ),
-        empty,
+    reportActivity: operation(
+      'activity/update',
+      'local',
+      v.partial(
+        v.strictObject({
+          workers: workerCountsSchema,
+          itemsPerSecond: amount,
+          storedBytes: natural,
+          evictableBytes: natural,
+        }),
       ),
-    },
+      empty,
+    ),
+
     /** Measures the disk now, and not only at the next poll. */
-    disk: { update: operation('local', empty, empty) },
+    measureDisk: operation('disk/update', 'local', empty, empty),
+
     /** From the executor: how much time a worker has lost to other programs. */
-    probes: {
-      insert: operation(
-        'local',
-        v.strictObject({ ranMs: amount, lostMs: amount, gaps: natural }),
-        empty,
-      ),
-    },
-    consent: {
-      /**
-       * Starts or stops donating. Persisted in the store. `finish`: stops once the running parts
-       * have ended.
-       */
-      replace: operation(
-        'local',
-        v.strictObject({ donating: v.boolean(), finish: v.optional(v.boolean()) }),
-        resourceStateSchema,
-      ),
-    },
+    reportContention: operation(
+      'probes/insert',
+      'local',
+      v.strictObject({ ranMs: amount, lostMs: amount, gaps: natural }),
+      empty,
+    ),
+
+    /**
+     * Starts or stops donating. Persisted in the store. `finish`: stops once the running parts
+     * have ended.
+     */
+    setConsent: operation(
+      'consent/replace',
+      'local',
+      v.strictObject({ donating: v.boolean(), finish: v.optional(v.boolean()) }),
+      resourceStateSchema,
+    ),
   },
   publishes: {
     /**

@@ -89,24 +89,24 @@ export type Roster = v.InferOutput<typeof rosterSchema>;
 
 export const rosterContract = contract({
   name: 'roster',
-  resources: {
+  operations: {
     /**
      * Returns the roster. It makes the listed tabs report for a while, but wakes none of them. A
      * caller that asks only once sets `awaitsSilence`, to wait until each tab has either answered
      * or counts as silent.
      */
-    machines: {
-      query: operation(
-        'local',
-        v.strictObject({
-          opened: v.optional(listOf(groupIdSchema, openedGroupsMax)),
-          awaitsSilence: v.optional(v.boolean()),
-        }),
-        rosterSchema,
-      ),
-    },
+    listMachines: operation(
+      'machines/query',
+      'local',
+      v.strictObject({
+        opened: v.optional(listOf(groupIdSchema, openedGroupsMax)),
+        awaitsSilence: v.optional(v.boolean()),
+      }),
+      rosterSchema,
+    ),
+
     /** Returns the totals from what the server knows anyway, so no other tab is asked. */
-    totals: { get: operation('local', empty, rosterTotalsSchema) },
+    getTotals: operation('totals/get', 'local', empty, rosterTotalsSchema),
   },
   publishes: {},
 });

@@ -112,150 +112,163 @@ const memberStatusSchema = v.strictObject({
 
 export const schedulerContract = contract({
   name: 'scheduler',
-  resources: {
+  operations: {
     /** The submitter requests that the first parts be appended. Replies once they are stored. */
-    jobs: {
-      submit: operation(
-        'local',
-        v.strictObject({ job: jobIdSchema }),
-        v.strictObject({ parts: natural }),
-      ),
-    },
+    queueFirstParts: operation(
+      'jobs/submit',
+      'local',
+      v.strictObject({ job: jobIdSchema }),
+      v.strictObject({ parts: natural }),
+    ),
+
     /** What this machine has done, the latest job first. */
-    receipts: {
-      query: operation(
-        'local',
-        empty,
-        v.strictObject({ receipts: listOf(receiptSchema, receiptsMax) }),
-      ),
-    },
+    listReceipts: operation(
+      'receipts/query',
+      'local',
+      empty,
+      v.strictObject({ receipts: listOf(receiptSchema, receiptsMax) }),
+    ),
+
     /** Sets the team to which this tab contributes; null for none. */
-    team: {
-      replace: operation('local', v.strictObject({ mark: v.nullable(teamMarkSchema) }), empty),
-    },
+    setTeam: operation(
+      'team/replace',
+      'local',
+      v.strictObject({ mark: v.nullable(teamMarkSchema) }),
+      empty,
+    ),
+
     /**
      * A steward notifies a member whether it is allocated to a job. This is only advisory.
      * `declined`: the member does not run it, because of its user's settings or the memory needed.
      */
-    allocations: {
-      update: operation(
-        'member',
-        v.strictObject({ job: jobIdSchema, allocated: v.boolean() }),
-        v.strictObject({ declined: v.boolean() }),
-      ),
-    },
+    allocate: operation(
+      'allocations/update',
+      'member',
+      v.strictObject({ job: jobIdSchema, allocated: v.boolean() }),
+      v.strictObject({ declined: v.boolean() }),
+    ),
+
     /** What this group could give to others, or take from them, at the end of a job. */
-    tails: { get: operation('local', v.strictObject({ job: jobIdSchema }), tailSchema) },
+    getTail: operation('tails/get', 'local', v.strictObject({ job: jobIdSchema }), tailSchema),
+
     /** Logs a decision that this tab has made as a job's coordinator. */
-    decisions: {
-      insert: operation(
-        'local',
-        v.strictObject({ job: jobIdSchema, decision: decisionSchema }),
-        empty,
-      ),
-    },
-    items: {
-      query: operation(
-        'member',
-        v.strictObject({ job: jobIdSchema }),
-        v.strictObject({ items: listOf(runningItemSchema, statusRunsMax) }),
-      ),
-      /**
-       * The submitter requests that a running item be moved. Replies as the move begins; `left` is
-       * false if it does not run here, or saves no state.
-       */
-      delete: operation(
-        'member',
-        v.strictObject({ job: jobIdSchema, item: natural }),
-        v.strictObject({ left: v.boolean() }),
-      ),
-    },
-    /** From a tab that is moving an item, to a candidate destination. */
-    moves: {
-      /** Whether it has a free worker for the job. */
-      lookup: operation(
-        'member',
-        v.strictObject({ job: jobIdSchema }),
-        v.strictObject({ free: v.boolean() }),
-      ),
-      /**
-       * Asks it to load the job's program, and the sender's latest checkpoint of `item`. Replies once
-       * it has.
-       */
-      update: operation(
-        'member',
-        v.strictObject({ job: jobIdSchema, item: v.optional(natural) }),
-        v.strictObject({ ready: v.boolean() }),
-      ),
-    },
+    logDecision: operation(
+      'decisions/insert',
+      'local',
+      v.strictObject({ job: jobIdSchema, decision: decisionSchema }),
+      empty,
+    ),
+
+    listRunningItems: operation(
+      'items/query',
+      'member',
+      v.strictObject({ job: jobIdSchema }),
+      v.strictObject({ items: listOf(runningItemSchema, statusRunsMax) }),
+    ),
+    /**
+     * The submitter requests that a running item be moved. Replies as the move begins; `left` is
+     * false if it does not run here, or saves no state.
+     */
+    moveItem: operation(
+      'items/delete',
+      'member',
+      v.strictObject({ job: jobIdSchema, item: natural }),
+      v.strictObject({ left: v.boolean() }),
+    ),
+
+    // From a tab that is moving an item, to a candidate destination.
+    /** Whether it has a free worker for the job. */
+    proposeMove: operation(
+      'moves/lookup',
+      'member',
+      v.strictObject({ job: jobIdSchema }),
+      v.strictObject({ free: v.boolean() }),
+    ),
+    /**
+     * Asks it to load the job's program, and the sender's latest checkpoint of `item`. Replies once
+     * it has.
+     */
+    prepareMove: operation(
+      'moves/update',
+      'member',
+      v.strictObject({ job: jobIdSchema, item: v.optional(natural) }),
+      v.strictObject({ ready: v.boolean() }),
+    ),
+
     /** Stops an orphaned run that the job's home does not need. */
-    orphans: { delete: operation('local', v.strictObject({ record: recordIdSchema }), empty) },
-    /** The states of unfinished items that only the receiver has. */
-    states: {
-      /** Its local checkpoints of these items, if its upload allowance lets the sender fetch them. */
-      query: operation(
-        'member',
-        v.strictObject({ job: jobIdSchema, range: rangeSchema }),
-        v.strictObject({ checkpoints: listOf(checkpointSchema, offeredStatesMax) }),
-      ),
-      /** Starts the handover of all running items, which keep running. */
-      submit: operation('local', empty, empty),
-    },
-    /** A job's status. */
-    standings: {
-      /** As the receiver sees it. */
-      get: operation(
-        'member',
-        v.strictObject({ job: jobIdSchema, withDecisions: v.optional(v.boolean()) }),
-        memberStatusSchema,
-      ),
-      /**
-       * Collected from all members and the ledger. `standing` is null for a member that has not
-       * replied. Fault: 'not-found'.
-       */
-      query: operation(
-        'member',
-        v.strictObject({ job: jobIdSchema }),
-        v.strictObject({
-          state: v.picklist(jobStates),
-          items: natural,
-          committed: natural,
-          failed: natural,
-          home: groupIdSchema,
-          /**
-           * Parts in this group's queue (waiting, claimed), and undecided items that are leased, here
-           * or elsewhere.
-           */
-          waiting: natural,
-          claimed: natural,
-          lentItems: natural,
-          members: listOf(
-            v.strictObject({
-              peer: peerIdSchema,
-              identity: identityIdSchema,
-              standing: v.nullable(memberStatusSchema),
-            }),
-            2 * groupPeersMax,
-          ),
-        }),
-      ),
-    },
-    state: {
-      get: operation(
-        'local',
-        empty,
-        v.strictObject({
-          claimed: natural,
-          running: natural,
-          partsDone: natural,
-          itemsDone: natural,
-          /** These are among `itemsDone`. */
-          itemsFailed: natural,
-          cpuMs: amount,
-          waitingFor: text(200),
-        }),
-      ),
-    },
+    stopOrphan: operation(
+      'orphans/delete',
+      'local',
+      v.strictObject({ record: recordIdSchema }),
+      empty,
+    ),
+
+    // The states of unfinished items that only the receiver has.
+    /** Its local checkpoints of these items, if its upload allowance lets the sender fetch them. */
+    listLocalStates: operation(
+      'states/query',
+      'member',
+      v.strictObject({ job: jobIdSchema, range: rangeSchema }),
+      v.strictObject({ checkpoints: listOf(checkpointSchema, offeredStatesMax) }),
+    ),
+    /** Starts the handover of all running items, which keep running. */
+    handOverStates: operation('states/submit', 'local', empty, empty),
+
+    // A job's status.
+    /** As the receiver sees it. */
+    getMemberStatus: operation(
+      'standings/get',
+      'member',
+      v.strictObject({ job: jobIdSchema, withDecisions: v.optional(v.boolean()) }),
+      memberStatusSchema,
+    ),
+    /**
+     * Collected from all members and the ledger. `standing` is null for a member that has not
+     * replied. Fault: 'not-found'.
+     */
+    collectJobStatus: operation(
+      'standings/query',
+      'member',
+      v.strictObject({ job: jobIdSchema }),
+      v.strictObject({
+        state: v.picklist(jobStates),
+        items: natural,
+        committed: natural,
+        failed: natural,
+        home: groupIdSchema,
+        /**
+         * Parts in this group's queue (waiting, claimed), and undecided items that are leased, here
+         * or elsewhere.
+         */
+        waiting: natural,
+        claimed: natural,
+        lentItems: natural,
+        members: listOf(
+          v.strictObject({
+            peer: peerIdSchema,
+            identity: identityIdSchema,
+            standing: v.nullable(memberStatusSchema),
+          }),
+          2 * groupPeersMax,
+        ),
+      }),
+    ),
+
+    getState: operation(
+      'state/get',
+      'local',
+      empty,
+      v.strictObject({
+        claimed: natural,
+        running: natural,
+        partsDone: natural,
+        itemsDone: natural,
+        /** These are among `itemsDone`. */
+        itemsFailed: natural,
+        cpuMs: amount,
+        waitingFor: text(200),
+      }),
+    ),
   },
   publishes: {
     /** This tab's long runs whose items are not leased to its group. */

@@ -93,60 +93,60 @@ const adoptedSchema = v.strictObject(v.pick(grantSchema, ['shards', 'homes']).en
 
 export const shardsContract = contract({
   name: 'shards',
-  resources: {
+  operations: {
     /** Jobs of this group that need more workers. */
-    offers: { query: operation('member', empty, offersSchema) },
-    heartbeats: {
-      /**
-       * Renews the caller's leases and may add one. `clock` is that of the caller's copy of the
-       * job, or null if it has none; the reply has the manifest and settings that it lacks. Fault:
-       * 'conflict' if this group is not the job's home. If an open job has nothing for a group that
-       * wants more, the reply waits until it has, or the next heartbeat is due.
-       */
-      update: operation(
-        'member',
-        v.strictObject({ heartbeat: heartbeatSchema, clock: v.nullable(clockSchema) }),
-        v.strictObject({
-          grant: grantSchema,
-          manifest: v.nullable(signedJobSchema),
-          settings: listOf(signedEventSchema, eventsPerExchangeMax),
-        }),
-      ),
-      /** From a member of the home group to the coordinator. */
-      insert: operation('member', heartbeatSchema, grantSchema),
-    },
-    leases: {
-      /**
-       * Leases items that the caller is already computing to its group. Replies with that group's
-       * shards that contain them: none if the run is not needed. Fault: 'conflict'.
-       */
-      create: operation('member', adoptionSchema, adoptedSchema),
-      /** From a member of the home group to the coordinator. */
-      insert: operation('member', adoptionSchema, adoptedSchema),
-    },
-    deliveries: {
-      /**
-       * Verifies a bundle, has a second group back it up, and records it. Faults: 'malformed' if it
-       * is invalid, 'conflict'.
-       */
-      create: operation(
-        'member',
-        v.strictObject({ job: jobIdSchema, delivery: deliverySchema }),
-        empty,
-      ),
-      /** From the member that has verified it to the coordinator. */
-      insert: operation(
-        'member',
-        v.strictObject({
-          job: jobIdSchema,
-          delivery: deliverySchema,
-          failed: gapsSchema,
-          unsteady: v.optional(gapsSchema),
-          tookMs: amount,
-        }),
-        empty,
-      ),
-    },
+    listOffers: operation('offers/query', 'member', empty, offersSchema),
+
+    /**
+     * Renews the caller's leases and may add one. `clock` is that of the caller's copy of the
+     * job, or null if it has none; the reply has the manifest and settings that it lacks. Fault:
+     * 'conflict' if this group is not the job's home. If an open job has nothing for a group that
+     * wants more, the reply waits until it has, or the next heartbeat is due.
+     */
+    sendHeartbeat: operation(
+      'heartbeats/update',
+      'member',
+      v.strictObject({ heartbeat: heartbeatSchema, clock: v.nullable(clockSchema) }),
+      v.strictObject({
+        grant: grantSchema,
+        manifest: v.nullable(signedJobSchema),
+        settings: listOf(signedEventSchema, eventsPerExchangeMax),
+      }),
+    ),
+    /** From a member of the home group to the coordinator. */
+    forwardHeartbeat: operation('heartbeats/insert', 'member', heartbeatSchema, grantSchema),
+
+    /**
+     * Leases items that the caller is already computing to its group. Replies with that group's
+     * shards that contain them: none if the run is not needed. Fault: 'conflict'.
+     */
+    requestAdoption: operation('leases/create', 'member', adoptionSchema, adoptedSchema),
+    /** From a member of the home group to the coordinator. */
+    forwardAdoption: operation('leases/insert', 'member', adoptionSchema, adoptedSchema),
+
+    /**
+     * Verifies a bundle, has a second group back it up, and records it. Faults: 'malformed' if it
+     * is invalid, 'conflict'.
+     */
+    deliver: operation(
+      'deliveries/create',
+      'member',
+      v.strictObject({ job: jobIdSchema, delivery: deliverySchema }),
+      empty,
+    ),
+    /** From the member that has verified it to the coordinator. */
+    forwardDelivery: operation(
+      'deliveries/insert',
+      'member',
+      v.strictObject({
+        job: jobIdSchema,
+        delivery: deliverySchema,
+        failed: gapsSchema,
+        unsteady: v.optional(gapsSchema),
+        tookMs: amount,
+      }),
+      empty,
+    ),
   },
   publishes: {},
 });

@@ -56,89 +56,116 @@ export type GroupStatus = v.InferOutput<typeof groupStatusSchema>;
 
 export const trackerContract = contract({
   name: 'tracker',
-  resources: {
-    keys: {
-      /**
-       * Replaces the keys (`job <id>`, `jobs <identity>`, `object <id>`, `app <id>`) that the
-       * service `owner` announces for this tab's group, most important first. With `shared`, every
-       * member passes the same set, so only a few members announce each key.
-       */
-      replace: operation(
-        'local',
-        v.strictObject({ owner: v.string(), keys: v.array(v.string()), shared: v.boolean() }),
-        empty,
-      ),
-    },
-    groups: {
-      /**
-       * A random sample of the other groups that announce `key`, announcers first among the
-       * contacts. Offline: the neighbours.
-       */
-      lookup: operation(
-        'local',
-        v.strictObject({ key: v.string() }),
-        v.strictObject({
-          groups: listOf(groupContactsSchema, sampledGroupsMax),
-          online: v.boolean(),
-        }),
-      ),
-    },
-    contacts: {
-      /**
-       * A random sample of the members of `group`, or of the group it was merged into. No contacts
-       * while online means that the group is gone. Offline: a neighbour's members, or the cached
-       * reply.
-       */
-      get: operation(
-        'local',
-        v.strictObject({ group: groupIdSchema }),
-        v.strictObject({ ...groupContactsSchema.entries, online: v.boolean() }),
-      ),
-    },
-    demand: {
-      /** This tab's group wants workers for these jobs. */
-      replace: operation('local', v.strictObject({ jobs: v.array(jobIdSchema) }), empty),
-      /** Whether this tab receives the `demand` publication. One subscriber per group is enough. */
-      update: operation('local', v.strictObject({ subscribed: v.boolean() }), empty),
-    },
-    dormant: {
-      /** What this tab announces while it is dormant: `keys`, and with `servesData` all others. */
-      replace: operation(
-        'local',
-        v.strictObject({ keys: v.array(v.string()), servesData: v.boolean() }),
-        empty,
-      ),
-      /** Wakes a sample of the dormant tabs that announce one of `keys`. */
-      lookup: operation(
-        'local',
-        v.strictObject({ keys: v.array(v.string()) }),
-        v.strictObject({ woken: v.array(peerIdSchema) }),
-      ),
-    },
+  operations: {
+    /**
+     * Replaces the keys (`job <id>`, `jobs <identity>`, `object <id>`, `app <id>`) that the
+     * service `owner` announces for this tab's group, most important first. With `shared`, every
+     * member passes the same set, so only a few members announce each key.
+     */
+    announceKeys: operation(
+      'keys/replace',
+      'local',
+      v.strictObject({ owner: v.string(), keys: v.array(v.string()), shared: v.boolean() }),
+      empty,
+    ),
+
+    /**
+     * A random sample of the other groups that announce `key`, announcers first among the
+     * contacts. Offline: the neighbours.
+     */
+    findGroups: operation(
+      'groups/lookup',
+      'local',
+      v.strictObject({ key: v.string() }),
+      v.strictObject({
+        groups: listOf(groupContactsSchema, sampledGroupsMax),
+        online: v.boolean(),
+      }),
+    ),
+
+    /**
+     * A random sample of the members of `group`, or of the group it was merged into. No contacts
+     * while online means that the group is gone. Offline: a neighbour's members, or the cached
+     * reply.
+     */
+    getContacts: operation(
+      'contacts/get',
+      'local',
+      v.strictObject({ group: groupIdSchema }),
+      v.strictObject({ ...groupContactsSchema.entries, online: v.boolean() }),
+    ),
+
+    /** This tab's group wants workers for these jobs. */
+    setDemand: operation(
+      'demand/replace',
+      'local',
+      v.strictObject({ jobs: v.array(jobIdSchema) }),
+      empty,
+    ),
+    /** Whether this tab receives the `demand` publication. One subscriber per group is enough. */
+    subscribeToDemand: operation(
+      'demand/update',
+      'local',
+      v.strictObject({ subscribed: v.boolean() }),
+      empty,
+    ),
+
+    /** What this tab announces while it is dormant: `keys`, and with `servesData` all others. */
+    setWakeKeys: operation(
+      'dormant/replace',
+      'local',
+      v.strictObject({ keys: v.array(v.string()), servesData: v.boolean() }),
+      empty,
+    ),
+    /** Wakes a sample of the dormant tabs that announce one of `keys`. */
+    wakeTabs: operation(
+      'dormant/lookup',
+      'local',
+      v.strictObject({ keys: v.array(v.string()) }),
+      v.strictObject({ woken: v.array(peerIdSchema) }),
+    ),
+
     /** Every group of the network; null while offline. */
-    census: {
-      get: operation('local', empty, v.strictObject({ census: v.nullable(censusSchema) })),
-    },
+    getCensus: operation(
+      'census/get',
+      'local',
+      empty,
+      v.strictObject({ census: v.nullable(censusSchema) }),
+    ),
+
     /** The roster's totals; null while offline. */
-    totals: {
-      get: operation('local', empty, v.strictObject({ totals: v.nullable(rosterTotalsSchema) })),
-    },
-    listing: {
-      /** The groups, and the sealed reports of their tabs; null while offline. */
-      query: operation(
-        'local',
-        listingRequestSchema,
-        v.strictObject({ listing: v.nullable(listingSchema) }),
-      ),
-      /** Replaces this tab's report. */
-      update: operation('local', v.strictObject({ report: sealedReportSchema }), empty),
-    },
+    getTotals: operation(
+      'totals/get',
+      'local',
+      empty,
+      v.strictObject({ totals: v.nullable(rosterTotalsSchema) }),
+    ),
+
+    /** The groups, and the sealed reports of their tabs; null while offline. */
+    getListing: operation(
+      'listing/query',
+      'local',
+      listingRequestSchema,
+      v.strictObject({ listing: v.nullable(listingSchema) }),
+    ),
+    /** Replaces this tab's report. */
+    sendReport: operation(
+      'listing/update',
+      'local',
+      v.strictObject({ report: sealedReportSchema }),
+      empty,
+    ),
+
     /** From the ledger: the jobs that this group works on. */
-    jobs: {
-      replace: operation('local', v.strictObject({ jobs: v.array(runningJobSchema) }), empty),
-    },
+    setRunningJobs: operation(
+      'jobs/replace',
+      'local',
+      v.strictObject({ jobs: v.array(runningJobSchema) }),
+      empty,
+    ),
+
     /** The members and running jobs of the receiver's group. */
-    status: { get: operation('member', empty, groupStatusSchema) },
+    getGroupStatus: operation('status/get', 'member', empty, groupStatusSchema),
   },
   publishes: {
     /** Another tab needs this dormant one. */

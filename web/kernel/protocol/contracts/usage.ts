@@ -154,104 +154,110 @@ const observedRunSchema = v.strictObject({
 
 export const usageContract = contract({
   name: 'usage',
-  resources: {
+  operations: {
+    // For one job or app, or for all that this store and its peers hold. With `party`, only the
+    // measurements that concern that identity are fetched, and with `submitter` only its jobs.
+    listStatements: operation(
+      'statements/query',
+      'local',
+      v.strictObject({
+        of: v.optional(hashSchema),
+        party: v.optional(identityIdSchema),
+        submitter: v.optional(identityIdSchema),
+        /** The store nodes that the site runs itself. */
+        siteStores: v.optional(v.array(identityIdSchema)),
+      }),
+      v.strictObject({
+        /** `unconfirmed`: the lines rest on the word of a peer. `outdated`: an own job may have gone on, and no peer has it. */
+        statements: v.array(
+          v.object({
+            ...statementSchema.entries,
+            unconfirmed: v.optional(v.literal(true)),
+            outdated: v.optional(v.literal(true)),
+          }),
+        ),
+        /** Statements are still being fetched. */
+        more: v.boolean(),
+      }),
+    ),
+    /** Signs for the job's shard bundles before their release. It `mayWait` for more of them. */
+    signBundles: operation(
+      'statements/update',
+      'local',
+      v.strictObject({ job: jobIdSchema, mayWait: v.boolean() }),
+      empty,
+    ),
     /**
-     * For one job or app, or for all that this store and its peers hold. With `party`, only the
-     * measurements that concern that identity are fetched, and with `submitter` only its jobs.
+     * Signs and sends the statement of an own job before its data is dropped, or of all before
+     * this peer exits. Reads measurements for up to `waitMs`.
      */
-    statements: {
-      query: operation(
-        'local',
-        v.strictObject({
-          of: v.optional(hashSchema),
-          party: v.optional(identityIdSchema),
-          submitter: v.optional(identityIdSchema),
-          /** The store nodes that the site runs itself. */
-          siteStores: v.optional(v.array(identityIdSchema)),
-        }),
-        v.strictObject({
-          /** `unconfirmed`: the lines rest on the word of a peer. `outdated`: an own job may have gone on, and no peer has it. */
-          statements: v.array(
-            v.object({
-              ...statementSchema.entries,
-              unconfirmed: v.optional(v.literal(true)),
-              outdated: v.optional(v.literal(true)),
-            }),
-          ),
-          /** Statements are still being fetched. */
-          more: v.boolean(),
-        }),
-      ),
-      /** Signs for the job's shard bundles before their release. It `mayWait` for more of them. */
-      update: operation('local', v.strictObject({ job: jobIdSchema, mayWait: v.boolean() }), empty),
-      /**
-       * Signs and sends the statement of an own job before its data is dropped, or of all before
-       * this peer exits. Reads measurements for up to `waitMs`.
-       */
-      submit: operation(
-        'local',
-        v.strictObject({ job: v.optional(jobIdSchema), waitMs: amount }),
-        empty,
-      ),
-    },
+    settleJob: operation(
+      'statements/submit',
+      'local',
+      v.strictObject({ job: v.optional(jobIdSchema), waitMs: amount }),
+      empty,
+    ),
+
     /** Signed statements. */
-    gossip: { insert: gossipOperations.insert },
-    /** The statements of jobs that are held here. */
-    records: {
-      /** In the order of their last changes. Repeat with `after` set to `next`. */
-      query: operation(
-        'member',
-        v.strictObject({ ...selectionSchema.entries, after: natural }),
-        v.strictObject({ records: listOf(listedSchema, statementsListedMax), next: natural }),
-      ),
-      /** One buffer with a `statementRecordSchema` for each, or for as many of the first as fit. */
-      get: operation(
-        'member',
-        v.strictObject({ records: listOf(listedSchema, statementsPerReplyMax) }),
-        empty,
-      ),
-    },
+    pushGossip: gossipOperations.pushGossip,
+
+    // The statements of jobs that are held here.
+    /** In the order of their last changes. Repeat with `after` set to `next`. */
+    listRecords: operation(
+      'records/query',
+      'member',
+      v.strictObject({ ...selectionSchema.entries, after: natural }),
+      v.strictObject({ records: listOf(listedSchema, statementsListedMax), next: natural }),
+    ),
+    /** One buffer with a `statementRecordSchema` for each, or for as many of the first as fit. */
+    getRecords: operation(
+      'records/get',
+      'member',
+      v.strictObject({ records: listOf(listedSchema, statementsPerReplyMax) }),
+      empty,
+    ),
+
     /** The files that a job has used. This reads results, which statements do not. */
-    files: {
-      query: operation(
-        'local',
-        ofJob,
-        v.strictObject({ files: v.array(fileSchema), pending: natural }),
-      ),
-    },
+    listUsedFiles: operation(
+      'files/query',
+      'local',
+      ofJob,
+      v.strictObject({ files: v.array(fileSchema), pending: natural }),
+    ),
+
     /**
      * Who computed a job, in all groups. Reads bundles for up to `waitMs`; the next call continues
      * with the `unread` items.
      */
-    contributions: {
-      get: operation(
-        'local',
-        v.strictObject({ job: jobIdSchema, waitMs: amount }),
-        v.strictObject({ ...contributionsSchema.entries, unread: natural }),
-      ),
-    },
+    getContributions: operation(
+      'contributions/get',
+      'local',
+      v.strictObject({ job: jobIdSchema, waitMs: amount }),
+      v.strictObject({ ...contributionsSchema.entries, unread: natural }),
+    ),
+
     /** The ledger's `teams query`, plus the contributions in bundles. */
-    teams: {
-      query: operation(
-        'local',
-        empty,
-        v.strictObject({ contributions: v.array(teamContributionSchema) }),
-      ),
-    },
-    findings: {
-      /** `runs`: what the members are computing now, to find the overdue ones. */
-      query: operation(
-        'local',
-        v.strictObject({ job: jobIdSchema, runs: v.array(observedRunSchema) }),
-        v.strictObject({ findings: v.array(findingSchema) }),
-      ),
-      /** For an app: its items are calls, and its donors the keepers that served them. */
-      get: operation(
-        'local',
-        v.strictObject({ app: hashSchema }),
-        v.strictObject({ findings: v.array(findingSchema) }),
-      ),
-    },
+    listTeamContributions: operation(
+      'teams/query',
+      'local',
+      empty,
+      v.strictObject({ contributions: v.array(teamContributionSchema) }),
+    ),
+
+    /** `runs`: what the members are computing now, to find the overdue ones. */
+    listJobFindings: operation(
+      'findings/query',
+      'local',
+      v.strictObject({ job: jobIdSchema, runs: v.array(observedRunSchema) }),
+      v.strictObject({ findings: v.array(findingSchema) }),
+    ),
+    /** For an app: its items are calls, and its donors the keepers that served them. */
+    listAppFindings: operation(
+      'findings/get',
+      'local',
+      v.strictObject({ app: hashSchema }),
+      v.strictObject({ findings: v.array(findingSchema) }),
+    ),
   },
   publishes: {},
 });

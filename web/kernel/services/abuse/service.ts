@@ -13,8 +13,7 @@ import { denyListFetchEveryMs } from '../../limits.ts';
 import type { Platform } from '../../platform.ts';
 import { membershipContract } from '../../protocol/contracts/membership.ts';
 import { abuseContract, listsTopic, type DeniedState } from '../../protocol/contracts/abuse.ts';
-import { resourcesClient } from '../../clients/resources.ts';
-import { neverMax } from '../../protocol/contracts/resources.ts';
+import { resourcesContract, neverMax } from '../../protocol/contracts/resources.ts';
 import {
   reportStatement,
   type Report,
@@ -127,39 +126,37 @@ export const abuseService: ServiceFactory<AbuseApi> = (context): Service<AbuseAp
   return {
     contract: abuseContract,
     handlers: {
-      gossip: gossip.handlers,
-      lists: { update: () => fetchLists().then(() => ({})) },
-      reports: {
-        create: async ({ job, manifest, reason, words, submitter: theirs }) => {
-          const { submitter, name, codeHash } = manifest;
-          if (submitter === context.self.identity)
-            throw new FaultError('refused', 'You cannot report your own job.');
-          await blockLocally(context, theirs ? [job, submitter] : [job]);
-          if (outbox === undefined || stores === undefined)
-            throw new FaultError(
-              'refused',
-              'This site does not accept reports. The job will not run here again.',
-            );
-          const { identity: reporter, network } = context.self;
-          const report: Report = {
-            v: 1,
-            reporter,
-            network,
-            job,
-            name,
-            submitter,
-            codeHash,
-            reason,
-            words,
-            at: clock.wall(),
-          };
-          const bytes = encodeWire(report);
-          const cause = await outbox.add({
-            bytes,
-            signature: await context.platform.signer.sign(reportStatement(bytes)),
-          });
-          return { sent: cause === '', reason: cause.slice(0, 300) };
-        },
+      ...gossip.handlers,
+      refreshLists: () => fetchLists().then(() => ({})),
+      reportJob: async ({ job, manifest, reason, words, submitter: theirs }) => {
+        const { submitter, name, codeHash } = manifest;
+        if (submitter === context.self.identity)
+          throw new FaultError('refused', 'You cannot report your own job.');
+        await blockLocally(context, theirs ? [job, submitter] : [job]);
+        if (outbox === undefined || stores === undefined)
+          throw new FaultError(
+            'refused',
+            'This site does not accept reports. The job will not run here again.',
+          );
+        const { identity: reporter, network } = context.self;
+        const report: Report = {
+          v: 1,
+          reporter,
+          network,
+          job,
+          name,
+          submitter,
+          codeHash,
+          reason,
+          words,
+          at: clock.wall(),
+        };
+        const bytes = encodeWire(report);
+        const cause = await outbox.add({
+          bytes,
+          signature: await context.platform.signer.sign(reportStatement(bytes)),
+        });
+        return { sent: cause === '', reason: cause.slice(0, 300) };
       },
     },
     start: async () => {
@@ -189,7 +186,7 @@ async function blockLocally(
   context: ServiceContext<AbuseApi>,
   ids: readonly string[],
 ): Promise<void> {
-  const { limits } = unwrap(await resourcesClient.getState(context)).body;
+  const { limits } = unwrap(await context.ask(resourcesContract.getState, {})).body;
   const list = [...limits.never.filter((id) => !ids.includes(id)), ...ids].slice(-neverMax);
-  unwrap(await resourcesClient.setLimits(context, { never: list }));
+  unwrap(await context.ask(resourcesContract.setLimits, { never: list }));
 }

@@ -83,9 +83,7 @@ it('a put fails if its only copy cannot be made non-evictable', async () => {
   world.view();
   two.tab.state = 'frozen';
   const put = one.tab.bus.ask(
-    blocksContract,
-    'objects',
-    'insert',
+    blocksContract.putObject,
     { name: '', type: '', expires: world.clock.wall() + day, segments: [0] },
     { buffers: [bytesOf(700)], timeoutMs: 60_000 },
   );

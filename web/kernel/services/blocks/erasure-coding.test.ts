@@ -126,7 +126,7 @@ describe('a put', () => {
     const { bus } = group[0]!.tab;
     const { put } = unwrap(
       await world.clock.finish(
-        bus.ask(blocksContract, 'puts', 'create', {
+        bus.ask(blocksContract.beginPut, {
           name: 'x',
           type: '',
           expires: world.clock.wall() + day,
@@ -136,9 +136,7 @@ describe('a put', () => {
     const insert = (bytes: Uint8Array) =>
       world.clock.finish(
         bus.ask(
-          blocksContract,
-          'puts',
-          'insert',
+          blocksContract.addSegment,
           { put, data: 0 },
           { buffers: [bytes], timeoutMs: 60_000 },
         ),
@@ -150,9 +148,7 @@ describe('a put', () => {
     expect(holding).toHaveLength(5);
     world.kill(holding[0]!);
     unwrap(await insert(more));
-    const ref = unwrap(
-      await world.clock.finish(bus.ask(blocksContract, 'puts', 'submit', { put })),
-    ).body;
+    const ref = unwrap(await world.clock.finish(bus.ask(blocksContract.finishPut, { put }))).body;
     const manifest = await world.manifest(group[0]!, ref.id);
     const late = group.slice(1).find((keeper) => !holding.includes(keeper))!;
     expect(manifest.holders).toContain(late.tab.storage.store);
@@ -170,7 +166,7 @@ describe('a put', () => {
     const { bus } = group[0]!.tab;
     const { put } = unwrap(
       await world.clock.finish(
-        bus.ask(blocksContract, 'puts', 'create', {
+        bus.ask(blocksContract.beginPut, {
           name: 'x',
           type: '',
           expires: world.clock.wall() + day,
@@ -180,20 +176,12 @@ describe('a put', () => {
     const segments = Array.from({ length: 9 }, (_, i) => bytesOf(66_000 + 100 * i));
     const began = world.clock.now();
     const inserts = segments.map((bytes) =>
-      bus.ask(
-        blocksContract,
-        'puts',
-        'insert',
-        { put, data: 0 },
-        { buffers: [bytes], timeoutMs: 60_000 },
-      ),
+      bus.ask(blocksContract.addSegment, { put, data: 0 }, { buffers: [bytes], timeoutMs: 60_000 }),
     );
     for (const answer of await world.clock.finish(Promise.all(inserts))) unwrap(answer);
     // Four at once, each a round trip of 4 ms: one after the other would take 36.
     expect(world.clock.now() - began).toBeLessThan(20);
-    const ref = unwrap(
-      await world.clock.finish(bus.ask(blocksContract, 'puts', 'submit', { put })),
-    ).body;
+    const ref = unwrap(await world.clock.finish(bus.ask(blocksContract.finishPut, { put }))).body;
     await read(group[4]!, ref.id, segments);
   });
 });
@@ -396,9 +384,7 @@ describe('a store', () => {
     };
     const one = await world.add('one', { storage: dying });
     void one.tab.bus.ask(
-      blocksContract,
-      'objects',
-      'insert',
+      blocksContract.putObject,
       { name: '', type: '', expires: world.clock.wall() + day, segments: [0] },
       { buffers: [bytesOf(5_000_000)], timeoutMs: 60_000 },
     );

@@ -9,7 +9,7 @@ import {
   type GroupView,
   type Member,
 } from '../../protocol/contracts/membership.ts';
-import { networkClient } from '../../clients/network.ts';
+import { networkContract } from '../../protocol/contracts/network.ts';
 import type { Clock } from '../../platform.ts';
 import type { Bus } from '../../service.ts';
 
@@ -156,7 +156,7 @@ export class MemberView {
    * the recent peak rate.
    */
   async mayHedge(peers: readonly PeerId[], waitedMs: number, quietMsMin: number): Promise<boolean> {
-    const reply = await networkClient.getLinkActivity(this.bus, { peers: [...peers] });
+    const reply = await this.bus.ask(networkContract.getLinkActivity, { peers: [...peers] });
     if (!reply.ok) return true;
     const { links, dataMsAgo, best } = reply.value.body;
     // Data from a peer without a direct link arrives over a relay's link.

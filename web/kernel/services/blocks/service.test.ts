@@ -42,7 +42,7 @@ describe('objects', () => {
       const ask = async <T>(work: Promise<T>) => world.clock.finish(work);
       const { put } = unwrap(
         await ask(
-          bus.ask(blocksContract, 'puts', 'create', {
+          bus.ask(blocksContract.beginPut, {
             name: 'file',
             type: 'text/plain',
             expires: world.clock.wall() + day,
@@ -53,19 +53,17 @@ describe('objects', () => {
         unwrap(
           await ask(
             bus.ask(
-              blocksContract,
-              'puts',
-              'insert',
+              blocksContract.addSegment,
               { put, data: 0 },
               { buffers: [whole.subarray(at, at + segmentBytes)] },
             ),
           ),
         );
       }
-      const ref = unwrap(await ask(bus.ask(blocksContract, 'puts', 'submit', { put }))).body;
+      const ref = unwrap(await ask(bus.ask(blocksContract.finishPut, { put }))).body;
       expect(ref).toMatchObject({ size, copies: 3 - 1 });
       const { manifest } = unwrap(
-        await ask(four!.tab.bus.ask(blocksContract, 'objects', 'get', { id: ref.id })),
+        await ask(four!.tab.bus.ask(blocksContract.getManifest, { id: ref.id })),
       ).body;
       expect(manifest).toMatchObject({ size, name: 'file', type: 'text/plain', k: 1, n: 3 });
       expect(manifest.holders).toHaveLength(3);
@@ -305,7 +303,7 @@ describe('reading', () => {
     const keepers = [await world.add('one'), await world.add('two'), await world.add('three')];
     const reader = await world.add('reader', { donating: false });
     const ref = await world.put(keepers[0]!, [bytesOf(100)]);
-    await world.clock.finish(reader.tab.bus.ask(blocksContract, 'objects', 'get', { id: ref.id }));
+    await world.clock.finish(reader.tab.bus.ask(blocksContract.getManifest, { id: ref.id }));
     const first = keepers.toSorted((a, b) => (a.tab.self.peer < b.tab.self.peer ? -1 : 1))[0]!;
     first.tab.state = 'frozen';
     const at = world.clock.now();
@@ -417,7 +415,7 @@ describe('the storage quota', () => {
     const [one, two] = [await world.add('one'), await world.add('two')];
     const { put } = unwrap(
       await world.clock.finish(
-        one.tab.bus.ask(blocksContract, 'puts', 'create', {
+        one.tab.bus.ask(blocksContract.beginPut, {
           name: '',
           type: '',
           expires: world.clock.wall() + day,
@@ -426,13 +424,7 @@ describe('the storage quota', () => {
     ).body;
     unwrap(
       await world.clock.finish(
-        one.tab.bus.ask(
-          blocksContract,
-          'puts',
-          'insert',
-          { put, data: 0 },
-          { buffers: [bytesOf(100)] },
-        ),
+        one.tab.bus.ask(blocksContract.addSegment, { put, data: 0 }, { buffers: [bytesOf(100)] }),
       ),
     );
     world.kill(one);
@@ -450,7 +442,7 @@ describe('the storage quota', () => {
     expect(await world.get(again, ref.id)).toEqual(bytesOf(100));
     const { objects } = unwrap(
       await world.clock.finish(
-        again.tab.bus.ask(blocksContract, 'objects', 'query', { of: 'all', max: 10 }),
+        again.tab.bus.ask(blocksContract.listObjects, { of: 'all', max: 10 }),
       ),
     ).body;
     expect(objects).toMatchObject([{ id: ref.id, heldHereBytes: 100 }]);
@@ -460,7 +452,7 @@ describe('the storage quota', () => {
 describe('a failed put', () => {
   const begin = async (keeper: BlocksTab, segments: readonly Uint8Array[]) => {
     const { bus } = keeper.tab;
-    const created = bus.ask(blocksContract, 'puts', 'create', {
+    const created = bus.ask(blocksContract.beginPut, {
       name: '',
       type: '',
       expires: world.clock.wall() + day,
@@ -469,7 +461,7 @@ describe('a failed put', () => {
     for (const segment of segments)
       unwrap(
         await world.clock.finish(
-          bus.ask(blocksContract, 'puts', 'insert', { put, data: 0 }, { buffers: [segment] }),
+          bus.ask(blocksContract.addSegment, { put, data: 0 }, { buffers: [segment] }),
         ),
       );
     return put;
@@ -481,13 +473,11 @@ describe('a failed put', () => {
     const [shared, alone] = [bytesOf(100_000, 'shared'), bytesOf(100_000, 'alone')];
     const off = await begin(one, [shared, alone]);
     const other = await begin(one, [shared]);
-    unwrap(
-      await world.clock.finish(one.tab.bus.ask(blocksContract, 'puts', 'delete', { put: off })),
-    );
+    unwrap(await world.clock.finish(one.tab.bus.ask(blocksContract.abortPut, { put: off })));
     await world.clock.advance(1_000);
     expect(await slicesOf(one)).toHaveLength(1);
     const ref = unwrap(
-      await world.clock.finish(one.tab.bus.ask(blocksContract, 'puts', 'submit', { put: other })),
+      await world.clock.finish(one.tab.bus.ask(blocksContract.finishPut, { put: other })),
     ).body;
     expect(await world.get(one, ref.id)).toEqual(shared);
     expect(one.usedBytes()).toBeLessThan(110_000);
@@ -510,7 +500,7 @@ describe('a failed put', () => {
     expect(ref.copies).toBe(1);
     const { objects } = unwrap(
       await world.clock.finish(
-        one.tab.bus.ask(blocksContract, 'objects', 'query', { of: 'mine', max: 10 }),
+        one.tab.bus.ask(blocksContract.listObjects, { of: 'mine', max: 10 }),
       ),
     ).body;
     expect(objects).toMatchObject([{ id: ref.id, heldHereBytes: 0, held: 1 }]);
@@ -555,7 +545,7 @@ describe('a list of objects', () => {
     const mine = [await put(one, 100), await put(one, 101), await put(one, 102)];
     const theirs = [await put(two, 200), await put(two, 201)];
     const page = async (of: 'mine' | 'kept' | 'all', after?: (typeof mine)[number]) => {
-      const asked = one.tab.bus.ask(blocksContract, 'objects', 'query', {
+      const asked = one.tab.bus.ask(blocksContract.listObjects, {
         of,
         max: 2,
         ...(after === undefined ? {} : { after }),
@@ -667,9 +657,7 @@ describe('messages from members', () => {
     const insert = (over: object, buffers = [bytesOf(10)]) =>
       world.clock.finish(
         one.tab.bus.ask(
-          blocksContract,
-          'slices',
-          'insert',
+          blocksContract.storeSlice,
           { hash: 'ab'.repeat(32), expires: world.clock.wall() + day, size: 10, data: 0, ...over },
           { peer, buffers },
         ),
@@ -685,9 +673,7 @@ describe('messages from members', () => {
     expect(await code(insert({ manifest: bytesOfHex('80') }))).toBe('malformed');
     const manifest = await world.clock.finish(
       one.tab.bus.ask(
-        blocksContract,
-        'manifests',
-        'insert',
+        blocksContract.storeManifest,
         { manifest: 0 },
         { peer, buffers: [bytesOf(40)] },
       ),
@@ -713,7 +699,7 @@ describe('messages from members', () => {
         data: 0,
         ...over,
       };
-      const asked = from.tab.bus.ask(blocksContract, 'slices', 'insert', request, {
+      const asked = from.tab.bus.ask(blocksContract.storeSlice, request, {
         peer: to.tab.self.peer,
         buffers: [bytes],
         timeoutMs: 30_000,

@@ -38,9 +38,7 @@ export const blocksService: ServiceFactory<typeof blocksContract> = (context) =>
     const committed = store.committed();
     followHistory();
     context.tell(
-      resourcesContract,
-      'activity',
-      'update',
+      resourcesContract.reportActivity,
       { storedBytes: usage.usedBytes, evictableBytes: usage.usedBytes - committed.bytes },
       self.peer,
     );
@@ -114,8 +112,8 @@ export const blocksService: ServiceFactory<typeof blocksContract> = (context) =>
       ...createStoreHandlers(components),
       ...createRemoteReadHandlers(components),
       ...createRetentionHandlers(components),
-      seeds: createSeedHandlers(components),
-      distribution: createDistributionHandlers(components),
+      ...createSeedHandlers(components),
+      ...createDistributionHandlers(components),
     },
 
     async start() {

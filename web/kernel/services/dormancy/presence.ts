@@ -3,10 +3,9 @@
 //   online --no duty or lease--> handing over --still none--> dormant --duty or lease--> online
 import { slowTransferMsMax } from '../../limits.ts';
 import { leaseMs, type dormancyContract } from '../../protocol/contracts/dormancy.ts';
-import { durabilityClient } from '../../clients/durability.ts';
-import { membershipClient } from '../../clients/membership.ts';
+import { durabilityContract } from '../../protocol/contracts/durability.ts';
+import { membershipContract } from '../../protocol/contracts/membership.ts';
 import { networkContract } from '../../protocol/contracts/network.ts';
-import { trackerClient } from '../../clients/tracker.ts';
 import { trackerContract } from '../../protocol/contracts/tracker.ts';
 import { Timer } from '../../runtime/timer.ts';
 import type { ServiceContext } from '../../service.ts';
@@ -88,9 +87,9 @@ export class Presence {
     this.#state = 'handing over';
     const isTransferring = context.scope.now() - this.#transferAt < transferGapMs;
     const options = { timeoutMs: slowTransferMsMax };
-    const handover = await durabilityClient.handOverSoleCopies(context, {}, options);
+    const handover = await context.ask(durabilityContract.handOverSoleCopies, {}, options);
     this.#hasSoleCopies = !handover.ok || handover.value.body.soleCopies > 0;
-    const view = await membershipClient.getView(context);
+    const view = await context.ask(membershipContract.getView, {});
     this.#state = 'online';
     if (this.#hadDuty || context.scope.now() < this.#leasedUntil) return;
     // Without the server, closed links could not be opened again.
@@ -106,13 +105,13 @@ export class Presence {
     this.#moved = this.#moved.then(async () => {
       const isDormant = to === 'dormant';
       if (isDormant) await this.#announce();
-      await membershipClient.setPresence(context, { isDormant });
-      if (!isDormant) await membershipClient.awaitContacts(context);
+      await context.ask(membershipContract.setPresence, { isDormant });
+      if (!isDormant) await context.ask(membershipContract.awaitContacts, {});
     });
   }
 
   async #announce(): Promise<void> {
     const conditions = wakeConditions(this.facts(), this.#hasSoleCopies);
-    await trackerClient.setWakeKeys(this.context, conditions);
+    await this.context.ask(trackerContract.setWakeKeys, conditions);
   }
 }

@@ -67,13 +67,11 @@ export const dormancyService: ServiceFactory<typeof dormancyContract> = (context
   return {
     contract: dormancyContract,
     handlers: {
-      lease: {
-        update: async ({ kind }) => {
-          await presence?.renew(kind);
-          return {};
-        },
+      renewLease: async ({ kind }) => {
+        await presence?.renew(kind);
+        return {};
       },
-      wakes: { create: async ({ keys }) => ({ isWaking: await waker.wake(keys) }) },
+      wakeTabs: async ({ keys }) => ({ isWaking: await waker.wake(keys) }),
     },
     start() {
       presence?.start();

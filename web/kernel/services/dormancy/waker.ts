@@ -1,6 +1,6 @@
 // Wakes other tabs through the tracker, and waits for them to join.
 import type { PeerId } from '../../lib/ids.ts';
-import { trackerClient } from '../../clients/tracker.ts';
+import { trackerContract } from '../../protocol/contracts/tracker.ts';
 import type { ScopedBus } from '../../service.ts';
 
 /** Equal calls within this time share one request to the tracker. */
@@ -37,7 +37,7 @@ export class Waker {
   }
 
   async #call(keys: string[]): Promise<void> {
-    const reply = await trackerClient.wakeTabs(this.bus, { keys });
+    const reply = await this.bus.ask(trackerContract.wakeTabs, { keys });
     if (!reply.ok || reply.value.body.woken.length === 0) return;
     this.#woken = reply.value.body.woken;
     this.#wokenAt = this.bus.scope.now();

@@ -6,11 +6,10 @@ import { rankByRendezvous } from '../../lib/distributed/rendezvous-hashing.ts';
 import type { GroupId, JobId, ObjectId } from '../../lib/ids.ts';
 import { slowTransferMsMax } from '../../limits.ts';
 import { checkpointType } from '../../protocol/checkpoints/checkpoint.ts';
-import { blocksClient } from '../../clients/blocks.ts';
-import { objectsListedMax } from '../../protocol/contracts/blocks.ts';
+import { blocksContract, objectsListedMax } from '../../protocol/contracts/blocks.ts';
 import type { durabilityContract } from '../../protocol/contracts/durability.ts';
 import { groupsContract, type Neighbour } from '../../protocol/contracts/groups.ts';
-import { ledgerClient } from '../../clients/ledger.ts';
+import { ledgerContract } from '../../protocol/contracts/ledger.ts';
 import {
   membershipContract,
   storesForOthers,
@@ -167,7 +166,7 @@ export class GroupHandover {
       if (this.#successor !== successor) break;
       const request = { job: job.id, group: successor };
       const options = { timeoutMs: slowTransferMsMax };
-      if ((await ledgerClient.syncWithGroup(this.context, request, options)).ok)
+      if ((await this.context.ask(ledgerContract.syncWithGroup, request, options)).ok)
         sent.set(job.id, versionOf(job));
     }
     return due.every((job) => sent.get(job.id) === versionOf(job));
@@ -233,7 +232,7 @@ export class GroupHandover {
     let after: ObjectId | undefined;
     do {
       const request = { of: 'stewarded' as const, max: objectsListedMax, ...(after && { after }) };
-      const page = await blocksClient.listObjects(this.context, request);
+      const page = await this.context.ask(blocksContract.listObjects, request);
       if (!page.ok) return undefined;
       for (const { id, type, size } of page.value.body.objects)
         if (!type.startsWith(checkpointType)) sizes.set(id, size);

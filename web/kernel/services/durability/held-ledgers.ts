@@ -1,11 +1,10 @@
-import { ledgerClient } from '../../clients/ledger.ts';
-import type { JobSummary } from '../../protocol/contracts/ledger.ts';
+import { ledgerContract, type JobSummary } from '../../protocol/contracts/ledger.ts';
 import type { Bus } from '../../service.ts';
 
 export type LedgerVersion = Pick<JobSummary, 'id' | 'state' | 'events'>;
 
 /** The jobs of which this tab has a full ledger, archived or not. */
 export async function heldLedgers(bus: Bus): Promise<LedgerVersion[]> {
-  const reply = await ledgerClient.listJobStates(bus);
+  const reply = await bus.ask(ledgerContract.listJobStates, {});
   return reply.ok ? reply.value.body.jobs : [];
 }

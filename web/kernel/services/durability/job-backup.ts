@@ -9,10 +9,9 @@ import { assert } from '../../lib/assert.ts';
 import type { GroupId, ObjectId, PeerId } from '../../lib/ids.ts';
 import { hasEnded } from '../../lib/jobs/terminal-states.ts';
 import { slowTransferMsMax } from '../../limits.ts';
-import { blocksClient } from '../../clients/blocks.ts';
+import { blocksContract } from '../../protocol/contracts/blocks.ts';
 import type { durabilityContract } from '../../protocol/contracts/durability.ts';
-import { ledgerClient } from '../../clients/ledger.ts';
-import type { JobSummary } from '../../protocol/contracts/ledger.ts';
+import { ledgerContract, type JobSummary } from '../../protocol/contracts/ledger.ts';
 import { isReleased, retentionOf } from '../../protocol/objects/retention.ts';
 import type { Range } from '../../protocol/schemas.ts';
 import { retry } from '../../runtime/retry.ts';
@@ -107,7 +106,7 @@ export class JobBackup {
     const { context, job } = this;
     if (this.#isDropped) return;
     if (!hasEnded(job)) this.#timer.start(recheckMs);
-    const reply = await ledgerClient.getReplicaRole(context, { job: job.id });
+    const reply = await context.ask(ledgerContract.getReplicaRole, { job: job.id });
     // The operator has denied the job, or it is gone.
     if (!reply.ok && ['refused', 'not-found'].includes(reply.fault.code)) return;
     if (!reply.ok) return this.#timer.start(recheckMs);
@@ -130,7 +129,7 @@ export class JobBackup {
     if (pushed === null || pushed === versionOf(job)) return;
     this.#pushed.set(node.peer, null);
     const push = async () =>
-      (await ledgerClient.syncWithGroup(context, { job: job.id, ...node }, slow)).ok;
+      (await context.ask(ledgerContract.syncWithGroup, { job: job.id, ...node }, slow)).ok;
     const isPushed = await retry(context.scope, pushRetries, push);
     assert(this.#pushed.get(node.peer) === null, 'pushes to one store node do not overlap');
     if (isPushed) this.#pushed.set(node.peer, versionOf(job));
@@ -142,7 +141,7 @@ export class JobBackup {
   async #fetchNew(role: Role, homes: GroupId[]): Promise<boolean> {
     const rule: FetchRule = fetchRules[role];
     const request = { job: this.job.id, resultsFrom: this.#cursors[role] };
-    const reply = await ledgerClient.listObjects(this.context, request);
+    const reply = await this.context.ask(ledgerContract.listObjects, request);
     if (!reply.ok) return false;
     const { inputs, results, next } = reply.value.body;
     assert(this.#cursors[role] === request.resultsFrom, 'passes over a ledger do not overlap');
@@ -160,14 +159,14 @@ export class JobBackup {
   async #isGone(id: ObjectId, items: Range | undefined, attempts: number): Promise<boolean> {
     const { context } = this;
     const request = { job: this.job.id };
-    const reply = await ledgerClient.listJobs(context, request);
+    const reply = await context.ask(ledgerContract.listJobs, request);
     const release = reply.ok ? reply.value.body.jobs[0]?.release : undefined;
     const { expires, softExpiry } = this.job.manifest;
     const { verdict } = retentionOf({ expires, softExpiry, release }, context.expiryClock.time());
     if (attempts >= evictableAttemptsMax && verdict !== 'keep') return true;
     if (release === undefined) return false;
     if (items !== undefined) return isReleased(release, items);
-    const needed = await ledgerClient.listObjects(context, request);
+    const needed = await context.ask(ledgerContract.listObjects, request);
     return needed.ok && !needed.value.body.inputs.includes(id);
   }
 
@@ -181,7 +180,7 @@ export class JobBackup {
       // A standby's copy belongs to its group, whereas the others are this store's own.
       const copied = await (role === 'standby'
         ? this.targets.copyToPeer(self.peer, [id], groups)
-        : blocksClient.copyObject(context, { id, groups, owner: self.identity }, slow));
+        : context.ask(blocksContract.copyObject, { id, groups, owner: self.identity }, slow));
       return copied.ok || this.#isGone(id, items, ++attempts);
     };
     const policy = {

@@ -4,7 +4,7 @@ import { assert } from '../../lib/assert.ts';
 import { rankByRendezvous } from '../../lib/distributed/rendezvous-hashing.ts';
 import { unwrap } from '../../lib/outcome.ts';
 import { goneAfterMs } from '../../limits.ts';
-import { blocksClient } from '../../clients/blocks.ts';
+import { blocksContract } from '../../protocol/contracts/blocks.ts';
 import type { DurabilityStatus, Subject } from '../../protocol/contracts/durability.ts';
 import { storesForOthers, type Member } from '../../protocol/contracts/membership.ts';
 import { isStoreNode } from '../../protocol/donors/offer.ts';
@@ -40,7 +40,7 @@ export class ResultPolicy {
       member.store !== null && member.identity === result.submitter && member.peer !== self.peer;
     const accepts = (member: Member) => storesForOthers(member) || isSubmitter(member);
     for (;;) {
-      const found = await blocksClient.getHealth(this.bus, { id: result.id });
+      const found = await this.bus.ask(blocksContract.getHealth, { id: result.id });
       const { copies, held, k, heldHereBytes } = found.ok
         ? found.value.body
         : { copies: 0, held: 0, k: 1, heldHereBytes: 0 };

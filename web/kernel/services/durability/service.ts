@@ -46,33 +46,27 @@ export const durabilityService: ServiceFactory<typeof durabilityContract> = (con
   return {
     contract: durabilityContract,
     handlers: {
-      copies: {
-        create: (subject) => {
-          switch (subject.kind) {
-            case 'file':
-              return uploads.ensureFile(subject);
-            case 'job': {
-              const job = backups.get(subject.id)?.job;
-              // The ledger publishes a new job after a moment.
-              return job === undefined
-                ? { level: 'local', isPending: true }
-                : uploads.ensureJob(job);
-            }
-            case 'result':
-              return results.ensureResult(subject);
-            case 'bundle':
-              return results.ensureBundle(subject);
-            default:
-              return unreachable(subject);
+      ensureCopies: (subject) => {
+        switch (subject.kind) {
+          case 'file':
+            return uploads.ensureFile(subject);
+          case 'job': {
+            const job = backups.get(subject.id)?.job;
+            // The ledger publishes a new job after a moment.
+            return job === undefined ? { level: 'local', isPending: true } : uploads.ensureJob(job);
           }
-        },
-        get: ({ job }) => uploads.statusOf(job),
+          case 'result':
+            return results.ensureResult(subject);
+          case 'bundle':
+            return results.ensureBundle(subject);
+          default:
+            return unreachable(subject);
+        }
       },
-      handover: {
-        create: async () => ({
-          soleCopies: await handOverSoleCopies(context, targets),
-        }),
-      },
+      getJobStatus: ({ job }) => uploads.statusOf(job),
+      handOverSoleCopies: async () => ({
+        soleCopies: await handOverSoleCopies(context, targets),
+      }),
     },
     start: () => {
       void queue.load();

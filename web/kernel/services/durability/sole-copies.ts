@@ -2,12 +2,11 @@
 import type { ObjectId } from '../../lib/ids.ts';
 import { unwrap } from '../../lib/outcome.ts';
 import { slowTransferMsMax } from '../../limits.ts';
-import { blocksClient } from '../../clients/blocks.ts';
-import { objectsListedMax } from '../../protocol/contracts/blocks.ts';
+import { blocksContract, objectsListedMax } from '../../protocol/contracts/blocks.ts';
 import { checkpointType } from '../../protocol/checkpoints/checkpoint.ts';
-import { ledgerClient } from '../../clients/ledger.ts';
+import { ledgerContract } from '../../protocol/contracts/ledger.ts';
 import { storesForOthers } from '../../protocol/contracts/membership.ts';
-import { resourcesClient } from '../../clients/resources.ts';
+import { resourcesContract } from '../../protocol/contracts/resources.ts';
 import type { ScopedBus } from '../../service.ts';
 import { heldLedgers } from './held-ledgers.ts';
 import type { Targets } from './targets.ts';
@@ -36,7 +35,7 @@ export async function handOverSoleCopies(bus: ScopedBus, targets: Targets): Prom
     // Results can only be found through their ledgers.
     const options = { timeoutMs: slowTransferMsMax };
     for (const { id: job } of await heldLedgers(bus))
-      await ledgerClient.syncWithGroup(bus, { job, group }, options);
+      await bus.ask(ledgerContract.syncWithGroup, { job, group }, options);
   }
   return left.length;
 }
@@ -46,11 +45,11 @@ async function listSoleCopies(bus: ScopedBus): Promise<ObjectId[]> {
   let after: ObjectId | undefined;
   do {
     const request = { of: 'all' as const, max: objectsListedMax, ...(after && { after }) };
-    const page = unwrap(await blocksClient.listObjects(bus, request)).body;
+    const page = unwrap(await bus.ask(blocksContract.listObjects, request)).body;
     for (const { id, type, heldHereBytes, online, k } of page.objects) {
       // With fewer than k holders there is nothing to read, or only a cache of another group's data.
       if (heldHereBytes === 0 || online !== k || type.startsWith(checkpointType)) continue;
-      const health = await blocksClient.getHealth(bus, { id });
+      const health = await bus.ask(blocksContract.getHealth, { id });
       if (health.ok && health.value.body.copies === 0) sole.push(id);
     }
     after = page.next ?? undefined;
@@ -59,6 +58,6 @@ async function listSoleCopies(bus: ScopedBus): Promise<ObjectId[]> {
 }
 
 async function mayUpload(bus: ScopedBus): Promise<boolean> {
-  const { limits, today, signals } = unwrap(await resourcesClient.getState(bus)).body;
+  const { limits, today, signals } = unwrap(await bus.ask(resourcesContract.getState, {})).body;
   return today.uploadMiB < limits.uploadMiBPerDay && (limits.onMetered || signals.metered !== true);
 }

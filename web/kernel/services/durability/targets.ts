@@ -8,13 +8,10 @@ import { rankByRendezvous } from '../../lib/distributed/rendezvous-hashing.ts';
 import type { GroupId, ObjectId, PeerId } from '../../lib/ids.ts';
 import { isOutOfSpace, success, type Outcome } from '../../lib/outcome.ts';
 import { slowTransferMsMax } from '../../limits.ts';
-import { blocksClient } from '../../clients/blocks.ts';
-import { objectsPerBackupMax } from '../../protocol/contracts/blocks.ts';
-import { groupsClient } from '../../clients/groups.ts';
-import type { Neighbour } from '../../protocol/contracts/groups.ts';
-import { membershipClient } from '../../clients/membership.ts';
-import type { Member } from '../../protocol/contracts/membership.ts';
-import { trackerClient } from '../../clients/tracker.ts';
+import { blocksContract, objectsPerBackupMax } from '../../protocol/contracts/blocks.ts';
+import { groupsContract, type Neighbour } from '../../protocol/contracts/groups.ts';
+import { membershipContract, type Member } from '../../protocol/contracts/membership.ts';
+import { trackerContract } from '../../protocol/contracts/tracker.ts';
 import type { ScopedBus } from '../../service.ts';
 
 const farGroupsMax = 3;
@@ -30,12 +27,12 @@ export class Targets {
 
   /** Includes this tab. */
   async members(): Promise<Member[]> {
-    const view = await membershipClient.getView(this.bus);
+    const view = await this.bus.ask(membershipContract.getView, {});
     return view.ok ? view.value.body.members : [];
   }
 
   async neighbours(): Promise<Neighbour[]> {
-    const view = await groupsClient.getView(this.bus);
+    const view = await this.bus.ask(groupsContract.getView, {});
     return view.ok ? view.value.body.neighbours : [];
   }
 
@@ -57,7 +54,7 @@ export class Targets {
       ...(await findStoreNodes(bus)).map(({ group }) => group).filter((group) => group !== own),
       ...(await this.storingNeighbours()),
     ]);
-    const tracker = await trackerClient.getCensus(bus);
+    const tracker = await bus.ask(trackerContract.getCensus, {});
     const far = ((tracker.ok ? tracker.value.body.census?.groups : undefined) ?? [])
       .filter(({ group, stats }) => (stats?.donors ?? 0) > 0 && group !== own && !near.has(group))
       .map(({ group }) => group);
@@ -66,12 +63,12 @@ export class Targets {
 
   /** Whether the object is known to be readable without this browser. Faults: 'not-found'. */
   async isReplicated(id: ObjectId): Promise<Outcome<boolean>> {
-    const here = await blocksClient.getHealth(this.bus, { id });
+    const here = await this.bus.ask(blocksContract.getHealth, { id });
     if (!here.ok) return here;
     const { copies, heldHereBytes } = here.value.body;
     if (copies > 0 || heldHereBytes > 0) return success(copies > 0);
     // A job may name a file that was stored in another group.
-    const there = await blocksClient.getHealth(this.bus, { id, remote: true });
+    const there = await this.bus.ask(blocksContract.getHealth, { id, remote: true });
     return success(there.ok && there.value.body.online > here.value.body.online);
   }
 
@@ -85,7 +82,7 @@ export class Targets {
     for (let at = 0; at < objects.length; at += objectsPerBackupMax) {
       const request = { ids: objects.slice(at, at + objectsPerBackupMax), groups: sources };
       const options = { peer, timeoutMs: slowTransferMsMax };
-      const copying = blocksClient.backUpObjects(bus, request, options);
+      const copying = bus.ask(blocksContract.backUpObjects, request, options);
       const reply = await whileResponsive(bus, bus.scope, peer, copying);
       if (!reply.ok) return reply;
     }

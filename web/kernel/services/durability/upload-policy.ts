@@ -8,8 +8,7 @@ import type { GroupId, JobId, ObjectId } from '../../lib/ids.ts';
 import { unwrap } from '../../lib/outcome.ts';
 import { jobsMax } from '../../limits.ts';
 import type { DurabilityStatus, Subject } from '../../protocol/contracts/durability.ts';
-import { ledgerClient } from '../../clients/ledger.ts';
-import type { JobSummary } from '../../protocol/contracts/ledger.ts';
+import { ledgerContract, type JobSummary } from '../../protocol/contracts/ledger.ts';
 import type { Member } from '../../protocol/contracts/membership.ts';
 import type { ScopedBus } from '../../service.ts';
 import type { Targets } from './targets.ts';
@@ -66,7 +65,7 @@ export class UploadPolicy {
     const { bus, targets } = this;
     const backingUp = (await findStoreNodes(bus)).map(
       async (node) =>
-        (await ledgerClient.syncWithGroup(bus, { job, ...node })).ok &&
+        (await bus.ask(ledgerContract.syncWithGroup, { job, ...node })).ok &&
         (await targets.copyToPeer(node.peer, inputs)).ok,
     );
     if (await anySucceeds(backingUp)) return { level: 'backed-up' };
@@ -79,7 +78,7 @@ export class UploadPolicy {
     const hasNeighbours = (await targets.storingNeighbours()).length > 0;
     const isPending = backingUp.length > 0 || stores.length > 0 || hasNeighbours;
     if (away || (isShardable(manifest) && hasFewStores && hasNeighbours)) {
-      const homes = await ledgerClient.syncReplicas(bus, { job });
+      const homes = await bus.ask(ledgerContract.syncReplicas, { job });
       const standbys = homes.ok ? homes.value.body.groups : [];
       // Other groups may finish a job before it has standbys, and then it never gets any.
       const holders =
@@ -97,7 +96,7 @@ export class UploadPolicy {
   async #sendLedger(job: JobId): Promise<GroupId[]> {
     const groups = (await this.targets.storingNeighbours()).slice(0, standbysMax);
     const replies = await Promise.all(
-      groups.map((group) => ledgerClient.syncWithGroup(this.bus, { job, group })),
+      groups.map((group) => this.bus.ask(ledgerContract.syncWithGroup, { job, group })),
     );
     return groups.filter((_, at) => replies[at]!.ok);
   }
@@ -106,7 +105,7 @@ export class UploadPolicy {
     const others = (await this.#otherStores()).filter(({ status }) => status === 'alive');
     if (others.length === 0 || !(await this.#areReplicated(inputs))) return false;
     const hasLedger = async ({ peer }: Member) =>
-      (await ledgerClient.fetchJob(this.bus, { job }, { peer })).ok;
+      (await this.bus.ask(ledgerContract.fetchJob, { job }, { peer })).ok;
     while (others.length > 0)
       if (await anySucceeds(others.splice(0, membersAskedAtOnce).map(hasLedger))) return true;
     return false;
@@ -121,7 +120,7 @@ export class UploadPolicy {
   }
 
   async #inputsOf(job: JobId): Promise<ObjectId[]> {
-    return unwrap(await ledgerClient.listObjects(this.bus, { job })).body.inputs;
+    return unwrap(await this.bus.ask(ledgerContract.listObjects, { job })).body.inputs;
   }
 
   async #otherStores(): Promise<Member[]> {

@@ -1,5 +1,5 @@
 // Finds out before a run whether its files fit in what the donor may still download today.
-import { blocksClient } from '../../clients/blocks.ts';
+import { blocksContract } from '../../protocol/contracts/blocks.ts';
 import { locateItem } from '../../formats/input-spans.ts';
 import type { JobId, ObjectId } from '../../lib/ids.ts';
 import { unwrap } from '../../lib/outcome.ts';
@@ -61,7 +61,7 @@ export async function excessDownloadOf(
   // Neighbouring ranges often lie in the same segments.
   for (const segments of new Map(needed.map((each) => [JSON.stringify(each), each])).values()) {
     const options = { timeoutMs: slowTransferMsMax };
-    bytes += unwrap(await blocksClient.countMissingBytes(context, segments, options)).body
+    bytes += unwrap(await context.ask(blocksContract.countMissingBytes, segments, options)).body
       .missingBytes;
   }
   return bytes > traffic.leftBytes('download') ? bytes : undefined;

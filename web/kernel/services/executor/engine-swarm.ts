@@ -2,8 +2,8 @@
 // it once for each group. The members that need it form a line, by the tickets of Lamport's bakery
 // algorithm. The first downloads from the site. Each of the others reads from the few before it,
 // segment by segment while they arrive there, and checks each against the site's hash.
-import { executorClient } from '../../clients/executor.ts';
-import { networkClient } from '../../clients/network.ts';
+import { executorContract } from '../../protocol/contracts/executor.ts';
+import { networkContract } from '../../protocol/contracts/network.ts';
 import { waitAtMost } from '../../lib/async/wait-at-most.ts';
 import { hexOf } from '../../lib/bytes/bytes.ts';
 import { sample } from '../../lib/collections/random-sample.ts';
@@ -144,7 +144,7 @@ export class EngineSwarm {
   async #survey(name: EngineName, waitsForChoice: boolean): Promise<Place[]> {
     const { bus } = this;
     // What passes through the server takes as much of its uplink as a download.
-    const listed = await networkClient.listRoutes(bus);
+    const listed = await bus.ask(networkContract.listRoutes, {});
     const isRelayed = (peer: PeerId) =>
       listed.ok && listed.value.body.routes.some((to) => to.peer === peer && to.route === 'server');
     const asked = this.members
@@ -153,8 +153,8 @@ export class EngineSwarm {
       .filter(({ peer }) => !isRelayed(peer))
       .map(async ({ peer }) => {
         const options = { peer, timeoutMs: waitsForChoice ? 2 * surveyMsMax : surveyMsMax };
-        const reply = await executorClient.getEngineTicket(
-          bus,
+        const reply = await bus.ask(
+          executorContract.getEngineTicket,
           { ...name, waitsForChoice },
           options,
         );
@@ -172,8 +172,8 @@ export class EngineSwarm {
   ): Promise<boolean> {
     const { clock, digest } = this.platform;
     let bytes: Uint8Array | undefined;
-    const reading = executorClient
-      .fetchEngineSegment(this.bus, request, { peer, timeoutMs })
+    const reading = this.bus
+      .ask(executorContract.fetchEngineSegment, request, { peer, timeoutMs })
       .then((reply) => void (bytes = reply.ok ? reply.value.buffers[0] : undefined));
     // The call's own deadline counts only silence, so it would not end a trickle.
     await waitAtMost(clock, timeoutMs, reading);

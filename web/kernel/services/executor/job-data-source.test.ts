@@ -3,6 +3,7 @@ import { objectId, type ObjectId } from '../../lib/ids.ts';
 import { success } from '../../lib/outcome.ts';
 import type { Bus } from '../../service.ts';
 import { hexNumber } from '../../testing/fake-jobs.ts';
+import type { Operation } from '../../protocol/contract.ts';
 import { cachedCodesMax, cachedSegmentsMax, JobDataSource } from './job-data-source.ts';
 
 const hash = hexNumber(0);
@@ -13,12 +14,7 @@ test.each<[string, number, Read]>([
   ['inputs', cachedSegmentsMax, (source, object) => source.reader(object).segment(0)],
 ])('a donor caches a limited number of %s, however small', async (_, cachedMax, read) => {
   const fetched: ObjectId[] = [];
-  const ask = async (
-    _contract: unknown,
-    resource: string,
-    _verb: string,
-    request: { object: ObjectId },
-  ) => {
+  const ask = async ({ resource }: Operation, request: { object: ObjectId }) => {
     if (resource === 'segments') fetched.push(request.object);
     const body = { data: 0, manifest: { size: 1, segments: [{ size: 1, hash }] } };
     return success({ body, buffers: [Uint8Array.of(1)] });

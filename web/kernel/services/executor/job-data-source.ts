@@ -8,8 +8,8 @@ import { hash53 } from '../../lib/distributed/rendezvous-hashing.ts';
 import { forEachConcurrently } from '../../lib/async/for-each-concurrently.ts';
 import { SharedTransfers } from '../../lib/async/shared-transfers.ts';
 import { decodeWire } from '../../lib/encoding/wire-codec.ts';
-import { blocksClient } from '../../clients/blocks.ts';
-import { ledgerClient } from '../../clients/ledger.ts';
+import { blocksContract } from '../../protocol/contracts/blocks.ts';
+import { ledgerContract } from '../../protocol/contracts/ledger.ts';
 import {
   jobManifestSchema,
   type InputBatch,
@@ -56,7 +56,7 @@ export class JobDataSource {
   /** @throws FaultError */
   job(job: JobId): Promise<JobManifest> {
     return this.#jobs.get(job, async () => {
-      const { body } = unwrap(await ledgerClient.fetchJob(this.context, { job }));
+      const { body } = unwrap(await this.context.ask(ledgerContract.fetchJob, { job }));
       const parsed = parse(jobManifestSchema, decodeWire(body.bytes));
       if (!parsed.success) throw new FaultError('malformed', "The job's manifest cannot be read.");
       return parsed.output;
@@ -75,7 +75,7 @@ export class JobDataSource {
   ): Promise<readonly InputBatch[]> {
     if (manifest.open !== true) return [{ batch: null, first: 0, input: manifest.input }];
     const { batches, items } = unwrap(
-      await ledgerClient.listBatches(this.context, { job, from, end }),
+      await this.context.ask(ledgerContract.listBatches, { job, from, end }),
     ).body;
     if (end > items)
       throw new FaultError('not-found', "Some of the job's input has not reached this tab yet.");
@@ -149,8 +149,8 @@ export class JobDataSource {
       sizes: async () => (await this.#object(object, true)).segments.map((segment) => segment.size),
       parts: async (segment) =>
         unwrap(
-          await blocksClient.readSegment(
-            this.context,
+          await this.context.ask(
+            blocksContract.readSegment,
             { ...body, segment },
             { timeoutMs: slowTransferMsMax },
           ),
@@ -191,8 +191,8 @@ export class JobDataSource {
   #object(object: ObjectId, shared = false): Promise<ObjectManifest> {
     return this.#objects.get(object, async () => {
       const reply = unwrap(
-        await blocksClient.getManifest(
-          this.context,
+        await this.context.ask(
+          blocksContract.getManifest,
           { id: object, shared },
           { timeoutMs: slowTransferMsMax },
         ),
@@ -203,8 +203,8 @@ export class JobDataSource {
 
   async #fetchSegment(object: ObjectId, segment: number, shared = false): Promise<Uint8Array> {
     const reply = unwrap(
-      await blocksClient.readSegment(
-        this.context,
+      await this.context.ask(
+        blocksContract.readSegment,
         { object, segment, shared, isForOthers: true },
         { timeoutMs: slowTransferMsMax },
       ),

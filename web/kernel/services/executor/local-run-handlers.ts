@@ -16,7 +16,10 @@ import { runTrial } from './trial-run.ts';
 const noBytes = new Uint8Array(0);
 
 export interface LocalRuns {
-  readonly handlers: Pick<Handlers<typeof executorContract>, 'evaluations' | 'trials'>;
+  readonly handlers: Pick<
+    Handlers<typeof executorContract>,
+    'evaluate' | 'stopLocalRun' | 'getTrialProgress' | 'runTrial'
+  >;
   killAll(): void;
 }
 
@@ -48,69 +51,65 @@ export function createLocalRuns(
   };
   return {
     handlers: {
-      evaluations: {
-        submit: async ({ id, args, values, itemMs, ...program }, call) => {
-          const packs = values.map((index) => {
-            const buffer = call.buffers[index];
-            if (buffer === undefined)
-              throw new FaultError('malformed', 'A buffer of values is missing.');
-            return buffer;
-          });
-          const request = {
-            args: args ?? encodeValue(undefined),
-            list: listOfPacks(packs),
-            itemMs,
+      evaluate: async ({ id, args, values, itemMs, ...program }, call) => {
+        const packs = values.map((index) => {
+          const buffer = call.buffers[index];
+          if (buffer === undefined)
+            throw new FaultError('malformed', 'A buffer of values is missing.');
+          return buffer;
+        });
+        const request = {
+          args: args ?? encodeValue(undefined),
+          list: listOfPacks(packs),
+          itemMs,
+        };
+        const { data, ...outcome } = await withSandbox(id, (handle) => {
+          const own = {
+            program,
+            buffers: call.buffers,
+            objectOf,
+            onProgress: progressOf(handle),
           };
-          const { data, ...outcome } = await withSandbox(id, (handle) => {
-            const own = {
-              program,
-              buffers: call.buffers,
-              objectOf,
-              onProgress: progressOf(handle),
-            };
-            return evaluate(platform, { ...request, own }, handle);
-          });
-          return data === null
-            ? { ...outcome, data }
-            : new WithBuffers({ ...outcome, data: 0 }, [data]);
-        },
-        delete: ({ id }) => {
-          for (const [handle, its] of sandboxes) if (its === id) handle.kill();
-          return {};
-        },
+          return evaluate(platform, { ...request, own }, handle);
+        });
+        return data === null
+          ? { ...outcome, data }
+          : new WithBuffers({ ...outcome, data: 0 }, [data]);
       },
-      trials: {
-        get: ({ id }) => {
-          const [handle] = [...sandboxes].find(([, its]) => its === id) ?? [];
-          return { loading: (handle && loads.get(handle)) ?? null };
-        },
-        submit: async ({ id, args, values, indices, itemMs, ...program }, call) => {
-          const packed = unpack(call.buffers[values] ?? noBytes);
-          if (packed === undefined || packed.ends.length !== indices.length)
-            throw new FaultError(
-              'malformed',
-              'The trial items must be one packed buffer with one value per index.',
-            );
-          const { items, logs, ...rest } = await withSandbox(id, (handle) => {
-            const own = {
-              program,
-              buffers: call.buffers,
-              objectOf,
-              onProgress: progressOf(handle),
-            };
-            return runTrial(platform, { own, args, indices, packed, itemMs }, handle);
-          });
-          const buffers = items.flatMap(({ data }) => (data === null ? [] : [data]));
-          let next = 0;
-          return new WithBuffers(
-            {
-              ...rest,
-              logs: [...logs],
-              items: items.map((item) => ({ ...item, data: item.data === null ? null : next++ })),
-            },
-            buffers,
+      stopLocalRun: ({ id }) => {
+        for (const [handle, its] of sandboxes) if (its === id) handle.kill();
+        return {};
+      },
+      getTrialProgress: ({ id }) => {
+        const [handle] = [...sandboxes].find(([, its]) => its === id) ?? [];
+        return { loading: (handle && loads.get(handle)) ?? null };
+      },
+      runTrial: async ({ id, args, values, indices, itemMs, ...program }, call) => {
+        const packed = unpack(call.buffers[values] ?? noBytes);
+        if (packed === undefined || packed.ends.length !== indices.length)
+          throw new FaultError(
+            'malformed',
+            'The trial items must be one packed buffer with one value per index.',
           );
-        },
+        const { items, logs, ...rest } = await withSandbox(id, (handle) => {
+          const own = {
+            program,
+            buffers: call.buffers,
+            objectOf,
+            onProgress: progressOf(handle),
+          };
+          return runTrial(platform, { own, args, indices, packed, itemMs }, handle);
+        });
+        const buffers = items.flatMap(({ data }) => (data === null ? [] : [data]));
+        let next = 0;
+        return new WithBuffers(
+          {
+            ...rest,
+            logs: [...logs],
+            items: items.map((item) => ({ ...item, data: item.data === null ? null : next++ })),
+          },
+          buffers,
+        );
       },
     },
     killAll: () => {

@@ -33,7 +33,7 @@ export class RunPublisher {
       starting: doing('starting'),
       suspended: doing('suspended'),
     };
-    this.context.tell(resourcesContract, 'activity', 'update', { workers }, this.context.self.peer);
+    this.context.tell(resourcesContract.reportActivity, { workers }, this.context.self.peer);
   }
 
   publishSoon(): void {

@@ -16,7 +16,7 @@ import { Dispatcher } from '../../dispatcher.ts';
 import { pausedItemMsMin, pausedRunMsMax } from '../../limits.ts';
 import { memoryStorage } from '../../memory-storage.ts';
 import type { Platform } from '../../platform.ts';
-import { contract } from '../../protocol/contract.ts';
+import type { Contract } from '../../protocol/contract.ts';
 import { blocksContract } from '../../protocol/contracts/blocks.ts';
 import {
   executorContract,
@@ -151,52 +151,47 @@ async function setUp(world: World = {}) {
     signature: new Uint8Array(64),
   });
   const batches: InputBatch[] = [{ batch: null, first: 0, input }, ...(world.appended ?? [])];
-  register(dispatcher, ledgerContract.name, ledgerContract, {
-    jobs: { get: signed },
-    batches: {
-      query: () => ({ batches, items: batches.reduce((sum, { input }) => sum + input.items, 0) }),
-    },
+  register(dispatcher, ledgerContract, {
+    fetchJob: signed,
+    listBatches: () => ({
+      batches,
+      items: batches.reduce((sum, { input }) => sum + input.items, 0),
+    }),
   });
-  register(dispatcher, blocksContract.name, blocksContract, {
-    objects: {
-      get: ({ id: object }: { id: string }) => {
-        const parts = segments[object];
-        if (parts === undefined) throw new FaultError('not-found', 'Nobody here has that object.');
-        const size = parts.reduce((sum, part) => sum + part.length, 0);
-        return {
-          manifest: {
-            v: 1,
-            size,
-            name: '',
-            type: '',
-            expires: 0,
-            k: 1,
-            n: 1,
-            segments: parts.map((part) => ({
-              size: part.length,
-              hash: object === codeObject ? (world.codeIs ?? id('e')) : id(String(part[0]! % 10)),
-            })),
-            holders: [],
-          },
-        };
-      },
+  register(dispatcher, blocksContract, {
+    getManifest: ({ id: object }: { id: string }) => {
+      const parts = segments[object];
+      if (parts === undefined) throw new FaultError('not-found', 'Nobody here has that object.');
+      const size = parts.reduce((sum, part) => sum + part.length, 0);
+      return {
+        manifest: {
+          v: 1,
+          size,
+          name: '',
+          type: '',
+          expires: 0,
+          k: 1,
+          n: 1,
+          segments: parts.map((part) => ({
+            size: part.length,
+            hash: object === codeObject ? (world.codeIs ?? id('e')) : id(String(part[0]! % 10)),
+          })),
+          holders: [],
+        },
+      };
     },
-    segments: {
-      get: ({ object, segment }: { object: string; segment: number }) => {
-        fetched.push(`${object[0]}/${segment}`);
-        const bytes = segments[object]?.[segment];
-        if (bytes === undefined) throw new FaultError('not-found', 'Nobody here has that segment.');
-        return new WithBuffers({ data: 0 }, [bytes]);
-      },
+    readSegment: ({ object, segment }: { object: string; segment: number }) => {
+      fetched.push(`${object[0]}/${segment}`);
+      const bytes = segments[object]?.[segment];
+      if (bytes === undefined) throw new FaultError('not-found', 'Nobody here has that segment.');
+      return new WithBuffers({ data: 0 }, [bytes]);
     },
   });
   const counts: WorkerCounts[] = [];
-  register(dispatcher, resourcesContract.name, resourcesContract, {
-    activity: {
-      update: ({ workers }: { workers: WorkerCounts }) => {
-        counts.push(workers);
-        return {};
-      },
+  register(dispatcher, resourcesContract, {
+    reportActivity: ({ workers }: { workers: WorkerCounts }) => {
+      counts.push(workers);
+      return {};
     },
   });
   const resources = dispatcher.context(resourcesContract);
@@ -225,9 +220,7 @@ async function setUp(world: World = {}) {
   await clock.advance(0);
   const submit = (ranges: [number, number][], job = jobs.one, recordDigit = '1') =>
     bus.ask(
-      executorContract,
-      'runs',
-      'submit',
+      executorContract.run,
       { job, record: record(recordDigit), ranges },
       { timeoutMs: 3 * pausedRunMsMax },
     );
@@ -237,14 +230,9 @@ async function setUp(world: World = {}) {
 }
 
 /** Registers a fake service for a few operations of a contract. */
-function register(
-  dispatcher: Dispatcher,
-  name: string,
-  { resources, publishes }: { resources: object; publishes: object },
-  handlers: object,
-): void {
+function register(dispatcher: Dispatcher, contract: Contract, handlers: object): void {
   dispatcher.register({
-    contract: contract({ name, resources, publishes } as never),
+    contract,
     handlers,
     start: () => undefined,
   } as never);
@@ -580,8 +568,7 @@ test('passes the pace that the donor chose to each span', async () => {
 test('returns finished results of a running part, each only once', async () => {
   const { clock, submit, bus } = await setUp({ script: (index) => ({ ms: 100, value: index }) });
   const run = submit([[0, 6]]);
-  const taken = async () =>
-    bus.ask(executorContract, 'finished', 'delete', { record: record('1') });
+  const taken = async () => bus.ask(executorContract.takeFinishedResults, { record: record('1') });
   expect(unwrap(await taken()).body.blobs).toEqual([]);
   await clock.advance(250);
   const early = unwrap(await taken());
@@ -604,7 +591,7 @@ test('returns the finished results of a cancelled run', async () => {
   const kept = submit([[0, 4]], jobs.one, '1');
   const off = submit([[10, 20]], jobs.one, '2');
   await clock.advance(250);
-  await clock.finish(bus.ask(executorContract, 'runs', 'delete', { records: [record('2')] }), 1);
+  await clock.finish(bus.ask(executorContract.stopRuns, { records: [record('2')] }), 1);
   expect(sandbox.alive()).toBe(1);
   expect(answerOf(await clock.finish(off, 1))).toMatchObject({
     ended: 'stopped',
@@ -619,7 +606,7 @@ test('ends a shortened run at the requested item or after the current one, and r
   });
   const shorten = async (digit: string, end: number) => {
     const reply = await clock.finish(
-      bus.ask(executorContract, 'runs', 'update', { record: record(digit), end }),
+      bus.ask(executorContract.truncateRun, { record: record(digit), end }),
       1,
     );
     return reply.ok ? reply.value.body.end : reply.fault.code;
@@ -667,10 +654,7 @@ test('shortens a run over packed values in mid-buffer', async () => {
     script: (index) => ({ ms: 10, value: index }),
   });
   const run = submit([[0, 8]]);
-  await clock.finish(
-    bus.ask(executorContract, 'runs', 'update', { record: record('1'), end: 3 }),
-    1,
-  );
+  await clock.finish(bus.ask(executorContract.truncateRun, { record: record('1'), end: 3 }), 1);
   expect([...answerOf(await clock.finish(run)).values.keys()]).toEqual([0, 1, 2]);
   const [span] = sandbox.spans;
   expect([span!.first, span!.end]).toEqual([0, 3]);
@@ -778,7 +762,7 @@ test('reports which item a stop interrupted, and how long it had run', async () 
   });
   const running = submit([[0, 5]], jobs.one, '1');
   await clock.advance(10_000);
-  await clock.finish(bus.ask(executorContract, 'runs', 'delete', { records: null }));
+  await clock.finish(bus.ask(executorContract.stopRuns, { records: null }));
   const reply = await clock.finish(running);
   expect(reply).toMatchObject({
     ok: true,
@@ -900,9 +884,7 @@ test('an evaluation calls the code once with all values, without consent to dona
   const buffers = [pack([encodeValue(1), encodeValue('two')]), pack([]), pack([encodeValue([3])])];
   const outcome = await clock.finish(
     bus.ask(
-      executorContract,
-      'evaluations',
-      'submit',
+      executorContract.evaluate,
       { code: 'code', values: [0, 1, 2], itemMs: 1_000 },
       { buffers },
     ),
@@ -928,7 +910,7 @@ test.each<[string, World, string]>([
 ])('an evaluation reports code that %s', async (_, world, message) => {
   const { clock, bus, sandbox } = await setUp(world);
   const outcome = await clock.finish(
-    bus.ask(executorContract, 'evaluations', 'submit', { code: '', values: [], itemMs: 1_000 }),
+    bus.ask(executorContract.evaluate, { code: '', values: [], itemMs: 1_000 }),
   );
   expect(outcome).toMatchObject({ ok: true, value: { body: { ok: false, message, data: null } } });
   expect(outcome.ok && outcome.value.body.loadError).toBe(world.load && 'SyntaxError: oh');
@@ -941,9 +923,7 @@ const tryOf = (
   indices: readonly number[],
 ) =>
   bus.ask(
-    executorContract,
-    'trials',
-    'submit',
+    executorContract.runTrial,
     { code: 'code', args: encodeValue({ n: 1 }), values: 0, indices: [...indices], itemMs: 1_000 },
     { buffers: [pack(values.map(encodeValue))] },
   );
@@ -1023,7 +1003,7 @@ test('declines a moving item at once if its owner returns while the program load
     loadMs: 5_000,
   });
   const request = { job: jobs.one, objects: [codeObject] };
-  const prepared = bus.ask(executorContract, 'states', 'create', request);
+  const prepared = bus.ask(executorContract.prefetchState, request);
   await clock.advance(1_000);
   expect(sandbox.alive()).toBe(1);
   allow(0);
@@ -1156,7 +1136,7 @@ describe('pausing', () => {
 
   test('an item that has just begun is killed at once, and so is a check', async () => {
     const { allow, bus, clock, sandbox } = await begun();
-    void bus.ask(executorContract, 'runs', 'submit', {
+    void bus.ask(executorContract.run, {
       job: jobs.one,
       record: record('2'),
       ranges: [[5, 6]],
@@ -1182,10 +1162,10 @@ describe('pausing', () => {
     await limit(1, 60_000);
     await limit(0);
     const taken = await clock.finish(
-      bus.ask(executorContract, 'finished', 'delete', { record: record('1') }),
+      bus.ask(executorContract.takeFinishedResults, { record: record('1') }),
     );
     expect(unwrap(taken).body.blobs).toMatchObject([{ range: [0, 1] }]);
-    void bus.ask(executorContract, 'runs', 'delete', { records: null });
+    void bus.ask(executorContract.stopRuns, { records: null });
     expect(await outcome()).toMatchObject({ ...dropped, interrupted: { item: 1 } });
   });
 

@@ -60,7 +60,7 @@ export const executorService: ServiceFactory<typeof executorContract> = (context
       () => runs.allowed,
       memory,
       (measurement) =>
-        context.tell(resourcesContract, 'probes', 'insert', measurement, context.self.peer),
+        context.tell(resourcesContract.reportContention, measurement, context.self.peer),
     );
   const [pool, comparators] = [newPool(), newPool()];
   const source = new JobDataSource(context);
@@ -151,107 +151,95 @@ export const executorService: ServiceFactory<typeof executorContract> = (context
   return {
     contract: executorContract,
     handlers: {
-      runs: {
-        submit: async ({ job, record, ranges, saved, check, abandoned }) => {
-          if (runs.size >= runsMax)
-            throw new FaultError('overloaded', `This tab already has ${runsMax} parts to run.`);
-          if (runs.allowed === 0 || isFinishing)
-            return {
-              ended: 'stopped',
-              message: 'This tab does not allow computing now.',
-              workerMs: 0,
-              interrupted: null,
-              blobs: [],
-              saved: null,
-            };
-          const run = new Run(
-            nextId++,
-            { job, record, ranges, ...(saved && { saved }), isPausable: check === undefined },
-            check ? runDepsOfCheck(check, ranges[0]!, deps, comparators) : { ...deps, itemTimes },
+      run: async ({ job, record, ranges, saved, check, abandoned }) => {
+        if (runs.size >= runsMax)
+          throw new FaultError('overloaded', `This tab already has ${runsMax} parts to run.`);
+        if (runs.allowed === 0 || isFinishing)
+          return {
+            ended: 'stopped',
+            message: 'This tab does not allow computing now.',
+            workerMs: 0,
+            interrupted: null,
+            blobs: [],
+            saved: null,
+          };
+        const run = new Run(
+          nextId++,
+          { job, record, ranges, ...(saved && { saved }), isPausable: check === undefined },
+          check ? runDepsOfCheck(check, ranges[0]!, deps, comparators) : { ...deps, itemTimes },
+        );
+        runs.add(run);
+        phases.begin(run, abandoned);
+        publisher.publishNow();
+        try {
+          const outcome = await run.result();
+          const { blobs, saved: left, ...result } = outcome;
+          const buffers = blobBuffersOf(blobs);
+          return new WithBuffers(
+            {
+              ...result,
+              blobs: describeBlobs(phases.end(run, outcome)),
+              saved: describeItemState(left, buffers.length),
+            },
+            [...buffers, ...(left?.chunks ?? [])],
           );
-          runs.add(run);
-          phases.begin(run, abandoned);
+        } finally {
+          runs.delete(run);
           publisher.publishNow();
-          try {
-            const outcome = await run.result();
-            const { blobs, saved: left, ...result } = outcome;
-            const buffers = blobBuffersOf(blobs);
-            return new WithBuffers(
-              {
-                ...result,
-                blobs: describeBlobs(phases.end(run, outcome)),
-                saved: describeItemState(left, buffers.length),
-              },
-              [...buffers, ...(left?.chunks ?? [])],
-            );
-          } finally {
-            runs.delete(run);
-            publisher.publishNow();
-          }
-        },
-        query: () => ({ running: runs.all().map((run) => run.status()) }),
-        update: ({ record, end }) => {
-          const shortened = runs.find(record)?.shorten(end);
-          if (shortened === undefined) throw notRunning();
-          publisher.publishNow();
-          return { end: shortened };
-        },
-        delete: ({ records }) => {
-          for (const run of runs.all()) {
-            if (records === null || records.includes(run.request.record))
-              run.stop('The run was cancelled.');
-          }
-          return {};
-        },
+        }
       },
-      itemTime: { get: () => ({ itemTime: itemTimes.read() }) },
-      skips: {
-        update: ({ record, ranges }) => {
-          const run = runs.find(record);
-          if (run === undefined) throw notRunning();
-          return { isSpent: run.skip(ranges) };
-        },
+      listRuns: () => ({ running: runs.all().map((run) => run.status()) }),
+      truncateRun: ({ record, end }) => {
+        const shortened = runs.find(record)?.shorten(end);
+        if (shortened === undefined) throw notRunning();
+        publisher.publishNow();
+        return { end: shortened };
       },
-      cores: {
-        create: ({ lease }) => cores.acquire(lease).then(() => ({})),
-        delete: ({ lease }) => {
-          cores.release(lease);
-          return {};
-        },
+      stopRuns: ({ records }) => {
+        for (const run of runs.all()) {
+          if (records === null || records.includes(run.request.record))
+            run.stop('The run was cancelled.');
+        }
+        return {};
       },
-      reservations: { replace: ({ appsMiB }) => memory.reserveForApps(appsMiB).then(() => ({})) },
-      finished: {
-        delete: ({ record }) => {
-          const run = runs.find(record);
-          const finished = run?.takeFinished();
-          if (run === undefined || finished === undefined) throw notRunning();
-          const blobs = phases.attach(run, finished);
-          return new WithBuffers({ blobs: describeBlobs(blobs) }, blobBuffersOf(blobs));
-        },
+      getItemTime: () => ({ itemTime: itemTimes.read() }),
+      skipItems: ({ record, ranges }) => {
+        const run = runs.find(record);
+        if (run === undefined) throw notRunning();
+        return { isSpent: run.skip(ranges) };
       },
-      engines: {
-        lookup: async (request) => ({
-          ticket: await engines.ticketFor(request, request.waitsForChoice),
-        }),
-        get: async (request) =>
-          new WithBuffers({}, [await engines.serve(request, request.index)], { isForOthers: true }),
+      leaseCore: ({ lease }) => cores.acquire(lease).then(() => ({})),
+      releaseCore: ({ lease }) => {
+        cores.release(lease);
+        return {};
       },
-      states: {
-        create: async ({ job, objects }) => {
-          if (!runs.hasFreeWorker) throw new FaultError('refused', 'This tab has no free worker.');
-          await prefetch.prefetch(job, objects);
-          return {};
-        },
-        get: async ({ record, kind }) => {
-          const run = runs.find(record);
-          if (run === undefined) throw notRunning();
-          const saved = await run.save(kind);
-          return new WithBuffers({ saved: describeItemState(saved, 0) }, saved?.chunks ?? []);
-        },
-        update: ({ record, data, ...merge }, { buffers }) => {
-          runs.find(record)?.mergeState({ ...merge, chunk: buffers[data]! });
-          return {};
-        },
+      reserveMemory: ({ appsMiB }) => memory.reserveForApps(appsMiB).then(() => ({})),
+      takeFinishedResults: ({ record }) => {
+        const run = runs.find(record);
+        const finished = run?.takeFinished();
+        if (run === undefined || finished === undefined) throw notRunning();
+        const blobs = phases.attach(run, finished);
+        return new WithBuffers({ blobs: describeBlobs(blobs) }, blobBuffersOf(blobs));
+      },
+      getEngineTicket: async (request) => ({
+        ticket: await engines.ticketFor(request, request.waitsForChoice),
+      }),
+      fetchEngineSegment: async (request) =>
+        new WithBuffers({}, [await engines.serve(request, request.index)], { isForOthers: true }),
+      prefetchState: async ({ job, objects }) => {
+        if (!runs.hasFreeWorker) throw new FaultError('refused', 'This tab has no free worker.');
+        await prefetch.prefetch(job, objects);
+        return {};
+      },
+      getItemState: async ({ record, kind }) => {
+        const run = runs.find(record);
+        if (run === undefined) throw notRunning();
+        const saved = await run.save(kind);
+        return new WithBuffers({ saved: describeItemState(saved, 0) }, saved?.chunks ?? []);
+      },
+      mergeItemState: ({ record, data, ...merge }, { buffers }) => {
+        runs.find(record)?.mergeState({ ...merge, chunk: buffers[data]! });
+        return {};
       },
       ...localRuns.handlers,
     },

@@ -4,13 +4,8 @@ import { backoffMs } from '../../lib/async/backoff.ts';
 import { evictOldest } from '../../lib/collections/evict-oldest.ts';
 import type { GroupId, PeerId } from '../../lib/ids.ts';
 import { bridgeHeartbeatMs, bridgesPerNeighbour, connectTimeoutMs } from '../../limits.ts';
-import { groupsClient } from '../../clients/groups.ts';
-import {
-  contactsMax,
-  type groupsContract,
-  neighboursMax,
-} from '../../protocol/contracts/groups.ts';
-import { networkClient } from '../../clients/network.ts';
+import { groupsContract, contactsMax, neighboursMax } from '../../protocol/contracts/groups.ts';
+import { networkContract } from '../../protocol/contracts/network.ts';
 import type { ServiceContext } from '../../service.ts';
 import { chooseRemotePeer } from './bridge-election.ts';
 import type { NeighbourEntry } from './neighbour-table.ts';
@@ -130,7 +125,7 @@ export class BridgeConnector {
       entry,
       this.local.neighbours.sessions.get(peer)?.has ?? null,
     );
-    const reply = await groupsClient.contactBridge(this.context, request, {
+    const reply = await this.context.ask(groupsContract.contactBridge, request, {
       peer,
       timeoutMs: bridgeHeartbeatMs,
     });
@@ -159,8 +154,8 @@ export class BridgeConnector {
 
   async #dial(entry: NeighbourEntry, attempt: DialState, peer: PeerId): Promise<void> {
     attempt.inProgress = true;
-    const reply = await networkClient.connect(
-      this.context,
+    const reply = await this.context.ask(
+      networkContract.connect,
       { peer },
       { timeoutMs: 2 * connectTimeoutMs },
     );

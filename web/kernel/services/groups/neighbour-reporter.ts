@@ -1,10 +1,9 @@
 // Reports the state of the neighbours that this tab bridges to, to every member of its own group.
 import type { GroupId, PeerId } from '../../lib/ids.ts';
 import { neighbourUpdateEveryMs } from '../../limits.ts';
-import { groupsClient } from '../../clients/groups.ts';
 import {
-  detailsFromOtherBridge,
   groupsContract,
+  detailsFromOtherBridge,
   type NeighbourUpdate,
 } from '../../protocol/contracts/groups.ts';
 import type { ServiceContext } from '../../service.ts';
@@ -159,8 +158,8 @@ export class NeighbourReporter {
     const cached = this.#memberVersions.get(peer);
     const isFresh = cached !== undefined && this.#now - cached.at < neighbourUpdateEveryMs;
     if (isFresh && this.local.links.has(peer) && !neighbours.some(hasDetails))
-      return this.context.tell(groupsContract, 'neighbours', 'insert', body, peer);
-    const reply = await groupsClient.reportNeighbours(this.context, body, {
+      return this.context.tell(groupsContract.reportNeighbours, body, peer);
+    const reply = await this.context.ask(groupsContract.reportNeighbours, body, {
       peer,
       timeoutMs: 2_000,
     });

@@ -11,7 +11,6 @@ import {
   type GroupsView,
 } from '../../protocol/contracts/groups.ts';
 import { membershipContract, type GroupView } from '../../protocol/contracts/membership.ts';
-import { networkClient } from '../../clients/network.ts';
 import { networkContract } from '../../protocol/contracts/network.ts';
 import type { PublicationOf } from '../../protocol/contract.ts';
 import { Timer } from '../../runtime/timer.ts';
@@ -93,7 +92,7 @@ export const groupsService: ServiceFactory<typeof groupsContract> = (context) =>
       ),
     };
     const text = JSON.stringify(pinned);
-    if (text !== lastPinned) void networkClient.pinLinks(context, pinned);
+    if (text !== lastPinned) void context.ask(networkContract.pinLinks, pinned);
     lastPinned = text;
   };
 
@@ -148,40 +147,34 @@ export const groupsService: ServiceFactory<typeof groupsContract> = (context) =>
   return {
     contract: groupsContract,
     handlers: {
-      backlog: {
-        replace: ({ waiting }) => {
-          local.waitingParts = waiting;
-          return {};
-        },
+      setBacklog: ({ waiting }) => {
+        local.waitingParts = waiting;
+        return {};
       },
-      bridges: {
-        query: (theirs, call) => {
-          if (scope.isClosed) throw new FaultError('refused', 'This tab is leaving.');
-          if (call.local || theirs.group === local.id || local.isMember(call.from))
-            throw new FaultError(
-              'conflict',
-              'A bridge cannot connect two members of the same group.',
-            );
-          const isNew = !local.neighbours.sessions.has(call.from);
-          if (!local.neighbours.onBridgeMessage(call.from, theirs, clock.now(), clock.wall()))
-            throw new FaultError('overloaded', 'This group has reached its neighbour limit.');
-          if (isNew) changed();
-          const entry = local.neighbours.entries.get(theirs.group)!;
-          return local.bridgeMessage(call.from, entry, theirs.have);
-        },
+      contactBridge: (theirs, call) => {
+        if (scope.isClosed) throw new FaultError('refused', 'This tab is leaving.');
+        if (call.local || theirs.group === local.id || local.isMember(call.from))
+          throw new FaultError(
+            'conflict',
+            'A bridge cannot connect two members of the same group.',
+          );
+        const isNew = !local.neighbours.sessions.has(call.from);
+        if (!local.neighbours.onBridgeMessage(call.from, theirs, clock.now(), clock.wall()))
+          throw new FaultError('overloaded', 'This group has reached its neighbour limit.');
+        if (isNew) changed();
+        const entry = local.neighbours.entries.get(theirs.group)!;
+        return local.bridgeMessage(call.from, entry, theirs.have);
       },
-      neighbours: {
-        insert: ({ group: theirs, answersFor: groups, neighbours }, call) => {
-          if (scope.isClosed) throw new FaultError('refused', 'This tab is leaving.');
-          if (theirs !== local.id || !local.isMember(call.from))
-            throw new FaultError('conflict', 'This tab is in another group.');
-          local.aliases.onGossip(call.from, groups, clock.now());
-          local.neighbours.onMemberReport(call.from, neighbours, clock.now(), clock.wall());
-          changedIfNew();
-          return { have: local.neighbours.versionsFor(call.from, neighbours, clock.now()) };
-        },
-        query: () => view(),
+      reportNeighbours: ({ group: theirs, answersFor: groups, neighbours }, call) => {
+        if (scope.isClosed) throw new FaultError('refused', 'This tab is leaving.');
+        if (theirs !== local.id || !local.isMember(call.from))
+          throw new FaultError('conflict', 'This tab is in another group.');
+        local.aliases.onGossip(call.from, groups, clock.now());
+        local.neighbours.onMemberReport(call.from, neighbours, clock.now(), clock.wall());
+        changedIfNew();
+        return { have: local.neighbours.versionsFor(call.from, neighbours, clock.now()) };
       },
+      getView: () => view(),
     },
 
     async start() {
@@ -199,7 +192,7 @@ export const groupsService: ServiceFactory<typeof groupsContract> = (context) =>
         local.neighbours.setLinks(new Set(local.links.keys()));
         changed();
       });
-      scope.every(idleCheckEveryMs, () => void networkClient.pruneLinks(context));
+      scope.every(idleCheckEveryMs, () => void context.ask(networkContract.pruneLinks, {}));
       // Neighbouring groups rely on heartbeats even while this one is idle.
       const isSolitary = () => local.neighbours.entries.size === 0;
       const jitteredMs = () => groupsTickMs * (0.9 + 0.2 * platform.random.fraction());

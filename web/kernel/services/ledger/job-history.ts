@@ -2,8 +2,7 @@
 import { forEachConcurrently } from '../../lib/async/for-each-concurrently.ts';
 import { waitAtMost } from '../../lib/async/wait-at-most.ts';
 import type { JobId } from '../../lib/ids.ts';
-import { ledgerClient } from '../../clients/ledger.ts';
-import type { JobSelection } from '../../protocol/contracts/ledger.ts';
+import { ledgerContract, type JobSelection } from '../../protocol/contracts/ledger.ts';
 import type { ScopedBus } from '../../service.ts';
 import type { LedgerStore } from './storage/ledger-store.ts';
 import type { AntiEntropy } from './sync/anti-entropy.ts';
@@ -60,7 +59,7 @@ export class JobHistory {
     const [donor] = this.members.donors();
     if (this.members.keepsHistory || donor === undefined) return [];
     const options = { peer: donor.peer, timeoutMs: relayMsMax };
-    const reply = await ledgerClient.listJobIds(this.bus, selection, options);
+    const reply = await this.bus.ask(ledgerContract.listJobIds, selection, options);
     return reply.ok ? reply.value.body.jobs : [];
   }
 

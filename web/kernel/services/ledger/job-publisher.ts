@@ -133,9 +133,7 @@ export class JobPublisher {
     this.context.publish('jobs', { jobs });
     reportWork(this.context, { kind: 'jobs', pending: jobs.some(isPending) });
     this.context.tell(
-      trackerContract,
-      'jobs',
-      'replace',
+      trackerContract.setRunningJobs,
       { jobs: jobs.flatMap(asRunning) },
       this.context.self.peer,
     );

@@ -36,7 +36,7 @@ async function write(
   return outcome.ok ? outcome.value.body.event : outcome.fault.message;
 }
 const batchesOf = async (tab: LedgerTab, job: JobId, from = 0, end = 1_000) =>
-  unwrap(await tab.bus.ask(ledgerContract, 'batches', 'query', { job, from, end })).body.batches;
+  unwrap(await tab.bus.ask(ledgerContract.listBatches, { job, from, end })).body.batches;
 
 describe('an open job in the ledger', () => {
   it("replicates appends to every member, and locates each item's batch", async () => {
@@ -59,9 +59,7 @@ describe('an open job in the ledger', () => {
       [second, 15],
     ]);
     expect((await batchesOf(bob!, job, 9, 11)).map(({ batch }) => batch)).toEqual([null, first]);
-    expect(
-      unwrap(await bob!.bus.ask(ledgerContract, 'decisions', 'get', { job })).body,
-    ).toMatchObject({
+    expect(unwrap(await bob!.bus.ask(ledgerContract.getFold, { job })).body).toMatchObject({
       items: 20,
       open: true,
       tail: second,
@@ -115,7 +113,7 @@ describe('an open job in the ledger', () => {
     for (const summary of summaries)
       expect(summary).toMatchObject({ tail: winner, items: a < b ? 15 : 17, batches: 2 });
     const { counting } = unwrap(
-      await one!.bus.ask(ledgerContract, 'batches', 'lookup', { job, batches: [a, b] }),
+      await one!.bus.ask(ledgerContract.listEffectiveAppends, { job, batches: [a, b] }),
     ).body;
     expect(counting).toEqual([winner]);
     await group.stop();
@@ -150,7 +148,7 @@ describe('the settings of a job', () => {
     });
     await group.clock.advance(20);
     const { undecided } = unwrap(
-      await bob!.bus.ask(ledgerContract, 'decisions', 'lookup', { job, from: 0, max: 9 }),
+      await bob!.bus.ask(ledgerContract.listUndecided, { job, from: 0, max: 9 }),
     ).body;
     expect(undecided.map(({ range }) => range)).toEqual([[1, 2]]);
     expect(undecided[0]!.round).toBeGreaterThan(64);

@@ -4,7 +4,6 @@ import { waitAtMost } from '../../lib/async/wait-at-most.ts';
 import type { IdentityId, JobId } from '../../lib/ids.ts';
 import { jobsMax, slowTransferMsMax } from '../../limits.ts';
 import { Reconciler } from '../../runtime/reconciler.ts';
-import { blocksClient } from '../../clients/blocks.ts';
 import { blocksContract } from '../../protocol/contracts/blocks.ts';
 import { jobTagOf, type RetentionRecord } from '../../protocol/objects/retention-record.ts';
 import { isReleased } from '../../protocol/objects/retention.ts';
@@ -35,8 +34,8 @@ export class RetentionFollower {
       'releases',
       ({ releases: records }) => void this.#apply(records),
     );
-    const known = await blocksClient.listRetentionRecords(
-      this.bus,
+    const known = await this.bus.ask(
+      blocksContract.listRetentionRecords,
       {},
       { timeoutMs: slowTransferMsMax },
     );
@@ -88,7 +87,7 @@ export class RetentionFollower {
   async fetch(job: JobId): Promise<void> {
     await singleFlight(this.#fetches, job, () =>
       this.#lookups.attempt(job, async () => {
-        const found = await blocksClient.findRetentionRecords(this.bus, { id: job });
+        const found = await this.bus.ask(blocksContract.findRetentionRecords, { id: job });
         const records = found.ok ? found.value.body.releases : [];
         await this.#apply(records);
         return records.length > 0;
@@ -98,7 +97,10 @@ export class RetentionFollower {
 
   /** Looks the job up regardless of earlier attempts, and subscribes to later retention records. */
   async follow(job: JobId): Promise<void> {
-    const found = await blocksClient.findRetentionRecords(this.bus, { id: job, follow: true });
+    const found = await this.bus.ask(blocksContract.findRetentionRecords, {
+      id: job,
+      follow: true,
+    });
     if (found.ok) await this.#apply(found.value.body.releases);
   }
 
@@ -112,6 +114,6 @@ export class RetentionFollower {
       ...log.inputs().map((id) => ({ id, by: log.manifest.submitter })),
       ...Array.from(log.computed(), ({ event }) => ({ id: event.body.result, by: event.identity })),
     ];
-    void blocksClient.evictJob(this.bus, { job: jobTagOf(log.manifest), untagged });
+    void this.bus.ask(blocksContract.evictJob, { job: jobTagOf(log.manifest), untagged });
   }
 }

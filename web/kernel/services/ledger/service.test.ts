@@ -58,7 +58,7 @@ describe('a ledger', () => {
     const tabs = await group.of('ada', 'bob', 'cyd', 'dan');
     const manifest = manifestOf(10, { submitter: tabs[0]!.platform.signer.identity });
     const created = unwrap(
-      await group.clock.finish(tabs[0]!.bus.ask(ledgerContract, 'jobs', 'create', { manifest })),
+      await group.clock.finish(tabs[0]!.bus.ask(ledgerContract.createJob, { manifest })),
     );
     expect(created.body.acknowledged).toBeGreaterThanOrEqual(2);
     await group.clock.advance(20);
@@ -72,13 +72,7 @@ describe('a ledger', () => {
       expect(unwrap(await tab.storage.get('jobs', created.body.job))).toBeInstanceOf(Uint8Array);
     }
     const other = await group.clock.finish(
-      tabs[1]!.bus.ask(
-        ledgerContract,
-        'jobs',
-        'get',
-        { job: created.body.job },
-        { peer: tabs[2]!.peer },
-      ),
+      tabs[1]!.bus.ask(ledgerContract.fetchJob, { job: created.body.job }, { peer: tabs[2]!.peer }),
     );
     expect(unwrap(await verifyJob(tabs[1]!.platform, unwrap(other).body)).id).toBe(
       created.body.job,
@@ -158,7 +152,7 @@ describe('a ledger', () => {
     );
     expect(insertsOf(group)).toHaveLength(1);
     expect((await group.summary(ada!, job))?.state).toBe('done');
-    const detail = unwrap(await ada!.bus.ask(ledgerContract, 'decisions', 'get', { job })).body;
+    const detail = unwrap(await ada!.bus.ask(ledgerContract.getFold, { job })).body;
     expect(detail.clock).toEqual({ [bob!.peer]: [[1, 100]] });
     await group.stop();
   });
@@ -175,9 +169,9 @@ describe('a ledger', () => {
     expect((await group.summary(bob!, job))?.committed).toBe(0);
     (bob!.storage as { write: Storage['write'] }).write = write;
     await written(group, bob!, job, computed([5, 10]));
-    expect(
-      unwrap(await ada!.bus.ask(ledgerContract, 'decisions', 'get', { job })).body.clock,
-    ).toEqual({ [bob!.peer]: [[1, 1]] });
+    expect(unwrap(await ada!.bus.ask(ledgerContract.getFold, { job })).body.clock).toEqual({
+      [bob!.peer]: [[1, 1]],
+    });
     await group.stop();
   });
 
@@ -189,7 +183,7 @@ describe('a ledger', () => {
     fill(cyd!);
     expect((await written(group, bob!, job, computed([0, 10]))).acknowledged).toBe(1);
     const answer = await group.clock.finish(
-      cyd!.bus.ask(ledgerContract, 'events', 'insert', {
+      cyd!.bus.ask(ledgerContract.storeEvents, {
         job,
         events: [(await forged(bob!, job, 2, computed([0, 1]))).signed],
       }),
@@ -214,7 +208,7 @@ describe('a ledger', () => {
       events: 1,
     });
     await written(group, again, job, computed([5, 10]));
-    const detail = unwrap(await again.bus.ask(ledgerContract, 'decisions', 'get', { job })).body;
+    const detail = unwrap(await again.bus.ask(ledgerContract.getFold, { job })).body;
     expect(detail.clock).toEqual({ [ada!.peer]: [[1, 1]], [again.peer]: [[1, 1]] });
     expect(detail.contributors).toEqual([
       { identity: ada!.platform.signer.identity, items: 10, parts: 2, tookMs: 20 },
@@ -286,9 +280,7 @@ describe('a ledger', () => {
       }),
     );
     const insisted = () =>
-      group.clock.finish(
-        ada!.bus.ask(ledgerContract, 'jobs', 'insert', signed, { peer: bob!.peer }),
-      );
+      group.clock.finish(ada!.bus.ask(ledgerContract.storeJob, signed, { peer: bob!.peer }));
     expect(await insisted()).toMatchObject({
       ok: false,
       fault: { code: 'overloaded', message },
@@ -385,7 +377,7 @@ describe('a ledger', () => {
         jobs.map(
           async (job) =>
             unwrap(
-              await submitter.bus.ask(ledgerContract, 'decisions', 'query', {
+              await submitter.bus.ask(ledgerContract.listDecided, {
                 job,
                 from: 0,
                 max: 1_000,
@@ -429,9 +421,7 @@ describe('a ledger', () => {
         unwrap(
           await group.clock.finish(
             dan!.bus.ask(
-              ledgerContract,
-              'events',
-              'insert',
+              ledgerContract.storeEvents,
               { job, events: [fork.signed] },
               { peer: tab.peer },
             ),
@@ -440,7 +430,7 @@ describe('a ledger', () => {
       }
       await group.clock.until(() => group.agree([job]), 60_000);
       const [span] = unwrap(
-        await cyd!.bus.ask(ledgerContract, 'decisions', 'query', { job, from: 0, max: 5 }),
+        await cyd!.bus.ask(ledgerContract.listDecided, { job, from: 0, max: 5 }),
       ).body.spans;
       expect(span!.event).toBe(one.id < two.id ? one.id : two.id);
       expect((await group.summary(bob!, job))?.events).toBe(2);
@@ -462,7 +452,7 @@ describe('a ledger', () => {
     const insert = async (...events: { signed: typeof far.signed }[]) =>
       unwrap(
         await group.clock.finish(
-          ada!.bus.ask(ledgerContract, 'events', 'insert', {
+          ada!.bus.ask(ledgerContract.storeEvents, {
             job,
             events: events.map(({ signed }) => signed),
           }),
@@ -523,13 +513,7 @@ describe('a ledger', () => {
     ];
     const answer = unwrap(
       await group.clock.finish(
-        bob!.bus.ask(
-          ledgerContract,
-          'events',
-          'insert',
-          { job, events: list },
-          { peer: ada!.peer },
-        ),
+        bob!.bus.ask(ledgerContract.storeEvents, { job, events: list }, { peer: ada!.peer }),
       ),
     ).body;
     expect(answer.held).toBe(0);
@@ -550,9 +534,7 @@ describe('a ledger', () => {
       unwrap(
         await group.clock.finish(
           bob!.bus.ask(
-            ledgerContract,
-            'events',
-            'insert',
+            ledgerContract.storeEvents,
             { job: of, events: [fine.signed, fine.signed] },
             { peer: ada!.peer },
           ),
@@ -570,9 +552,7 @@ describe('a ledger', () => {
     });
     const unknown = await group.clock.finish(
       bob!.bus.ask(
-        ledgerContract,
-        'events',
-        'insert',
+        ledgerContract.storeEvents,
         { job: hexNumber(5) as JobId, events: [] },
         { peer: ada!.peer },
       ),
@@ -590,7 +570,7 @@ describe('a ledger', () => {
         await signJob(ada!.platform, manifestOf(10, { ...mine, ...changes })),
       ).signed;
       const answer = await group.clock.finish(
-        ada!.bus.ask(ledgerContract, 'jobs', 'insert', signed, { peer: bob!.peer }),
+        ada!.bus.ask(ledgerContract.storeJob, signed, { peer: bob!.peer }),
       );
       return answer.ok ? 'kept' : answer.fault.message;
     };
@@ -617,9 +597,10 @@ describe('a ledger', () => {
     await written(group, ada!, job, { kind: 'setting', version: 1, paused: false, priority: 7 });
     await group.clock.advance(20);
     expect(await group.summary(bob!, job)).toMatchObject({ state: 'queued', priority: 7 });
-    expect(
-      unwrap(await bob!.bus.ask(ledgerContract, 'decisions', 'get', { job })).body,
-    ).toMatchObject({ settingVersion: 2, round: 0 });
+    expect(unwrap(await bob!.bus.ask(ledgerContract.getFold, { job })).body).toMatchObject({
+      settingVersion: 2,
+      round: 0,
+    });
     await group.stop();
   });
 
@@ -710,19 +691,19 @@ describe('a ledger', () => {
     const [ada, bob] = await group.of('ada', 'bob');
     const job = await group.createJob(ada!, 10, { expires: group.clock.wall() + 60_000 });
     await written(group, ada!, job, computed([0, 1]));
-    const signed = unwrap(await ada!.bus.ask(ledgerContract, 'jobs', 'get', { job })).body;
+    const signed = unwrap(await ada!.bus.ask(ledgerContract.fetchJob, { job })).body;
     const wall = group.clock.wall.bind(group.clock);
     // Half an hour before expiry.
     group.clock.wall = () => wall() + expiryGraceMs - 1_800_000;
     const naming = { jobsKnown: hexNumber(0), window: null, clocks: [], over: [job] };
     unwrap(
       await group.clock.finish(
-        bob!.bus.ask(ledgerContract, 'clocks', 'query', naming, { peer: ada!.peer }),
+        bob!.bus.ask(ledgerContract.exchangeClocks, naming, { peer: ada!.peer }),
       ),
     );
     expect(await group.summary(ada!, job)).toBeUndefined();
     const again = await group.clock.finish(
-      bob!.bus.ask(ledgerContract, 'jobs', 'insert', signed, { peer: ada!.peer }),
+      bob!.bus.ask(ledgerContract.storeJob, signed, { peer: ada!.peer }),
     );
     expect(again).toMatchObject({ ok: false, fault: { code: 'refused' } });
     await group.clock.until(

@@ -7,10 +7,8 @@ import { waitAtMost } from '../../lib/async/wait-at-most.ts';
 import { FaultError, success, type Outcome } from '../../lib/outcome.ts';
 import { ackWaitMs, eventBytesMax, storeReadMsMax } from '../../limits.ts';
 import { abuseContract } from '../../protocol/contracts/abuse.ts';
-import { blocksClient } from '../../clients/blocks.ts';
-import { objectsDroppedMax } from '../../protocol/contracts/blocks.ts';
+import { blocksContract, objectsDroppedMax } from '../../protocol/contracts/blocks.ts';
 import { groupsContract } from '../../protocol/contracts/groups.ts';
-import { ledgerClient } from '../../clients/ledger.ts';
 import { ledgerContract, type JobSummary } from '../../protocol/contracts/ledger.ts';
 import { membershipContract } from '../../protocol/contracts/membership.ts';
 import { resourcesContract } from '../../protocol/contracts/resources.ts';
@@ -83,7 +81,7 @@ export const ledgerService: ServiceFactory<typeof ledgerContract> = (context) =>
       shards.sweep();
       if (cause !== 'evicted') return;
       const itemCount = 'fold' in job ? job.fold.items : undefined;
-      void blocksClient.evictJob(context, { job: jobTagOf(job.manifest), itemCount });
+      void context.ask(blocksContract.evictJob, { job: jobTagOf(job.manifest), itemCount });
     },
   });
   const donorWork = new DonorWorkCounter();
@@ -107,7 +105,7 @@ export const ledgerService: ServiceFactory<typeof ledgerContract> = (context) =>
   const writer = new EventWriter(platform, self, store, (log, events) =>
     members.broadcast(
       (peer) => send(peer, log, events),
-      (peer) => context.tell(ledgerContract, 'events', 'insert', { job: log.id, ...events }, peer),
+      (peer) => context.tell(ledgerContract.storeEvents, { job: log.id, ...events }, peer),
     ),
   );
   const tree = new LedgerMerkleTree(platform.digest, store);
@@ -168,7 +166,7 @@ export const ledgerService: ServiceFactory<typeof ledgerContract> = (context) =>
   }
 
   function sendJob(peer: PeerId, signed: SignedJob) {
-    return ledgerClient.storeJob(context, signed, { peer, timeoutMs: ackWaitMs });
+    return context.ask(ledgerContract.storeJob, signed, { peer, timeoutMs: ackWaitMs });
   }
 
   /** A donor that joins after the submission may still refuse the job. */
@@ -185,7 +183,11 @@ export const ledgerService: ServiceFactory<typeof ledgerContract> = (context) =>
    */
   async function send(peer: PeerId, log: JobLog, events: EventChunk): Promise<Outcome<void>> {
     const insert = () =>
-      ledgerClient.storeEvents(context, { job: log.id, ...events }, { peer, timeoutMs: ackWaitMs });
+      context.ask(
+        ledgerContract.storeEvents,
+        { job: log.id, ...events },
+        { peer, timeoutMs: ackWaitMs },
+      );
     let reply = await insert();
     if (!reply.ok && reply.fault.code === 'not-found' && log.scope === undefined) {
       const sent = await sendJob(peer, log.signed);
@@ -211,7 +213,7 @@ export const ledgerService: ServiceFactory<typeof ledgerContract> = (context) =>
     for (const log of await store.deny(denied, self.identity)) {
       const objects = log.objects();
       for (let at = 0; at < objects.length; at += objectsDroppedMax)
-        await blocksClient.banObjects(context, {
+        await context.ask(blocksContract.banObjects, {
           ids: objects.slice(at, at + objectsDroppedMax),
           owner: log.manifest.submitter,
         });

@@ -2,7 +2,7 @@
 import type { PeerId } from '../../lib/ids.ts';
 import { connectTimeoutMs } from '../../limits.ts';
 import type { Clock } from '../../platform.ts';
-import { networkClient } from '../../clients/network.ts';
+import { networkContract } from '../../protocol/contracts/network.ts';
 import type { Bus } from '../../service.ts';
 import { DialPlanner } from './dial-planner.ts';
 
@@ -34,8 +34,8 @@ export class MemberDialler {
 
   async #dial(peer: PeerId): Promise<void> {
     const planner = this.#planner;
-    const reply = await networkClient.connect(
-      this.bus,
+    const reply = await this.bus.ask(
+      networkContract.connect,
       { peer },
       { timeoutMs: 2 * connectTimeoutMs },
     );

@@ -2,9 +2,8 @@
 // members. On the wire a ping is `probes query`, and a ping-req is `probes lookup`.
 import type { GroupId, PeerId } from '../../lib/ids.ts';
 import { FaultError } from '../../lib/outcome.ts';
-import { membershipClient } from '../../clients/membership.ts';
-import type { membershipContract } from '../../protocol/contracts/membership.ts';
-import { networkClient } from '../../clients/network.ts';
+import { membershipContract } from '../../protocol/contracts/membership.ts';
+import { networkContract } from '../../protocol/contracts/network.ts';
 import type { Handlers, ServiceContext } from '../../service.ts';
 import type { Swim } from './swim.ts';
 import type { SwimEvent, GossipPayload } from './swim-events.ts';
@@ -38,7 +37,7 @@ export function createProber(context: ServiceContext<typeof membershipContract>,
   const ping = async (target: PeerId, gossip: GossipPayload, all: boolean): Promise<void> => {
     const sentAt = clock.now();
     const reportTimeout = async () => {
-      const transfers = await networkClient.getLinkActivity(context, {
+      const transfers = await context.ask(networkContract.getLinkActivity, {
         peers: [target],
       });
       if (scope.isClosed) return;
@@ -58,7 +57,7 @@ export function createProber(context: ServiceContext<typeof membershipContract>,
       void reportTimeout();
     });
     const request = { group: host.group(), ...bodyOf(gossip), ...(all ? { all } : {}) };
-    const ack = await membershipClient.probe(context, request, {
+    const ack = await context.ask(membershipContract.probe, request, {
       peer: target,
       timeoutMs: lateAckMsMax,
     });
@@ -72,8 +71,8 @@ export function createProber(context: ServiceContext<typeof membershipContract>,
   /** Asks each of the `helpers` to ping the target. */
   const pingReq = async (target: PeerId, helpers: readonly PeerId[]): Promise<void> => {
     const pingThrough = async (peer: PeerId) => {
-      const reply = await membershipClient.probeIndirectly(
-        context,
+      const reply = await context.ask(
+        membershipContract.probeIndirectly,
         { target },
         { peer, timeoutMs: 2 * host.swim.period.ms },
       );
@@ -83,8 +82,8 @@ export function createProber(context: ServiceContext<typeof membershipContract>,
     await Promise.all(helpers.map(pingThrough));
   };
 
-  const handlers: Handlers<typeof membershipContract>['probes'] = {
-    query: ({ group, rumours, seen, view, all }, call) => {
+  const handlers: Pick<Handlers<typeof membershipContract>, 'probe' | 'probeIndirectly'> = {
+    probe: ({ group, rumours, seen, view, all }, call) => {
       if (scope.isClosed) throw new FaultError('refused', 'This tab is leaving.');
       if (group !== host.group()) throw new FaultError('conflict', 'This tab is in another group.');
       const isNew = !host.swim.isMember(call.from);
@@ -95,14 +94,14 @@ export function createProber(context: ServiceContext<typeof membershipContract>,
       host.feed({ type: 'ping', from: call.from, gossip: { rumours: valid, seen, view } });
       return { group, ...bodyOf(host.swim.gossipFor(call.from, all === true || isNew)) };
     },
-    lookup: async ({ target }, call) => {
+    probeIndirectly: async ({ target }, call) => {
       if (scope.isClosed || servedPingReqs >= pingReqsMax)
         throw new FaultError('overloaded', 'This tab is already serving too many indirect pings.');
       if (target === self.peer || target === call.from) return { alive: target === self.peer };
       servedPingReqs++;
       try {
         const request = { group: host.group(), ...bodyOf(host.swim.gossipFor(target, false)) };
-        const ack = await membershipClient.probe(context, request, {
+        const ack = await context.ask(membershipContract.probe, request, {
           peer: target,
           timeoutMs: Math.round(indirectPingShare * host.swim.period.ms),
         });

@@ -64,41 +64,36 @@ class Group {
       return {
         contract: networkContract,
         handlers: {
-          links: {
-            update: () => ({}),
-            drop: () => ({}),
-            insert: async ({ peer }) => {
-              if (!mine.has(peer)) this.dials.push(`${tab.name} ${peer}`);
-              await new Promise<void>((resolve) => void this.clock.after(50, resolve));
-              if (this.tabs.tabs.get(peer)?.state !== 'live' || !this.links.has(peer))
-                throw new FaultError('unreachable', 'It does not answer.');
-              change(peer, true);
-              return info(peer);
-            },
-            delete: ({ peer }) => {
-              change(peer, false);
-              return {};
-            },
-            query: () => ({ links: [...mine].map(info) }),
+          pinLinks: () => ({}),
+          pruneLinks: () => ({}),
+          connect: async ({ peer }) => {
+            if (!mine.has(peer)) this.dials.push(`${tab.name} ${peer}`);
+            await new Promise<void>((resolve) => void this.clock.after(50, resolve));
+            if (this.tabs.tabs.get(peer)?.state !== 'live' || !this.links.has(peer))
+              throw new FaultError('unreachable', 'It does not answer.');
+            change(peer, true);
+            return info(peer);
           },
-          transport: { replace: () => ({}) },
-          routes: { query: () => ({ routes: [], obstacle: null }) },
-          transfers: {
-            query: ({ peers }) => ({ links: peers.map(() => null), dataMsAgo: null, best: 0 }),
+          disconnect: ({ peer }) => {
+            change(peer, false);
+            return {};
           },
-          group: {
-            replace: ({ group }) => {
-              tab.group = group;
-              return {};
-            },
+          listLinks: () => ({ links: [...mine].map(info) }),
+          switchTransport: () => ({}),
+          listRoutes: () => ({ routes: [], obstacle: null }),
+          getLinkActivity: ({ peers }) => ({
+            links: peers.map(() => null),
+            dataMsAgo: null,
+            best: 0,
+          }),
+          setGroup: ({ group }) => {
+            tab.group = group;
+            return {};
           },
-          introductions: {
-            query: () => ({ reaches: false }),
-            create: () => {
-              throw new FaultError('unreachable', 'Nobody is introduced here.');
-            },
+          canIntroduce: () => ({ reaches: false }),
+          introduce: () => {
+            throw new FaultError('unreachable', 'Nobody is introduced here.');
           },
-          clock: { get: () => ({ nowMs: this.clock.now() }) },
         },
         start: () => undefined,
       };
@@ -242,7 +237,7 @@ describe('membership', () => {
     const [one, two] = [await group.open('one'), await group.open('two')];
     const unreached = async () => {
       const answer = await group.clock.finish(
-        one.tab.bus.ask(membershipContract, 'unreached', 'query', {}),
+        one.tab.bus.ask(membershipContract.countUnreached, {}),
       );
       return answer.ok && answer.value.body.peers;
     };
@@ -322,7 +317,7 @@ describe('membership', () => {
         sandbox: { workersAllowed: 1, workersRunning: 0, claimed: 0, itemsPerSecond: 0 },
         storage: { keeps: true, usedMiB: 0, allowedMiB: 1 },
       };
-      await one.tab.bus.ask(membershipContract, 'offer', 'replace', offer);
+      await one.tab.bus.ask(membershipContract.setOffer, offer);
       await group.clock.advance(5);
     }
     expect(one.views.length - seen).toBeLessThanOrEqual(8);
@@ -340,9 +335,7 @@ describe('membership', () => {
     await group.clock.advance(1_000);
     const answer = await group.clock.finish(
       stranger.bus.ask(
-        membershipContract,
-        'probes',
-        'query',
+        membershipContract.probe,
         { group: stranger.group, rumours: [], seen: 0, view: 0 },
         { peer: one.tab.self.peer },
       ),
@@ -370,7 +363,7 @@ describe('membership', () => {
       const { group, members, one, two } = await twoGroups('bridge');
       const seen = members.map(({ views }) => views.length);
       await group.clock.finish(
-        one[0]!.tab.bus.ask(networkContract, 'links', 'insert', { peer: two[0]!.tab.self.peer }),
+        one[0]!.tab.bus.ask(networkContract.connect, { peer: two[0]!.tab.self.peer }),
       );
       await group.clock.advance(2_000);
       // It is never taken for a member, even briefly.

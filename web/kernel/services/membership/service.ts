@@ -5,7 +5,6 @@ import { groupNameOf } from '../../lib/identity/generated-names.ts';
 import { pacedEvery } from '../../pace.ts';
 import type { DirectoryListener, Neighbourhood, Platform } from '../../platform.ts';
 import { membershipContract, type GroupView } from '../../protocol/contracts/membership.ts';
-import { networkClient } from '../../clients/network.ts';
 import { networkContract } from '../../protocol/contracts/network.ts';
 import { dormantNetworkOf } from '../../protocol/signaling/tracker.ts';
 import type { Service, ServiceFactory } from '../../service.ts';
@@ -109,9 +108,9 @@ export const membershipService: ServiceFactory<typeof membershipContract> = (con
     placed = true;
     publishNeighbourhood(neighbourhood);
     if (first) {
-      const replaced = await networkClient.setGroup(context, { group: next });
+      const replaced = await context.ask(networkContract.setGroup, { group: next });
       if (!replaced.ok) platform.report('warning', 'The group could not be set', replaced.fault);
-      const links = await networkClient.listLinks(context);
+      const links = await context.ask(networkContract.listLinks, {});
       if (scope.isClosed || group !== next) return;
       if (links.ok) driver.onLinks(links.value.body.links);
       void saveGroup(platform, next);
@@ -172,7 +171,7 @@ export const membershipService: ServiceFactory<typeof membershipContract> = (con
   const goDormant = async () => {
     setSignaling('dormant', '');
     await leave();
-    await networkClient.switchTransport(context, { isOn: false });
+    await context.ask(networkContract.switchTransport, { isOn: false });
     if (scope.isClosed) return;
     [lastGroup, placed] = [group, false];
     driver.feed({ type: 'moved', stay: new Set() });
@@ -191,7 +190,7 @@ export const membershipService: ServiceFactory<typeof membershipContract> = (con
     [signaling, signalingReason] = ['joining', ''];
     onViewChanged(true);
     joinGroup();
-    await networkClient.switchTransport(context, { isOn: true });
+    await context.ask(networkContract.switchTransport, { isOn: true });
   };
 
   return {
@@ -200,7 +199,7 @@ export const membershipService: ServiceFactory<typeof membershipContract> = (con
 
     async start() {
       scope.defer(leave);
-      const links = await networkClient.listLinks(context);
+      const links = await context.ask(networkContract.listLinks, {});
       if (scope.isClosed) return;
       if (!links.ok) {
         signaling = 'none';
@@ -229,42 +228,32 @@ function handlersOf(
 ): Service<typeof membershipContract>['handlers'] {
   const { swim, barrier, dialler, idleness, prober } = driver;
   return {
-    probes: prober.handlers,
-    members: {
-      query: () => view(),
-      lookup: async () => {
-        await barrier.opened;
-        return {};
-      },
-      delete: ({ moved }, call) => {
-        if (call.local) return {};
-        driver.removePeer({ type: 'goodbye', peer: call.from, moved: moved === true });
-        return {};
-      },
+    ...prober.handlers,
+    getView: () => view(),
+    awaitContacts: async () => {
+      await barrier.opened;
+      return {};
     },
-    presence: {
-      replace: async ({ isDormant }) => {
-        idleness.isDormant = isDormant;
-        await setDormant(isDormant);
-        return {};
-      },
+    leave: ({ moved }, call) => {
+      if (call.local) return {};
+      driver.removePeer({ type: 'goodbye', peer: call.from, moved: moved === true });
+      return {};
     },
-    unreached: {
-      query: () => ({
-        peers: dialler.planner.unreachable().filter((peer) => !swim.isMember(peer)).length,
-      }),
+    setPresence: async ({ isDormant }) => {
+      idleness.isDormant = isDormant;
+      await setDormant(isDormant);
+      return {};
     },
-    work: {
-      update: ({ kind, pending }) => {
-        idleness.setWork(kind, pending);
-        return {};
-      },
+    countUnreached: () => ({
+      peers: dialler.planner.unreachable().filter((peer) => !swim.isMember(peer)).length,
+    }),
+    reportWork: ({ kind, pending }) => {
+      idleness.setWork(kind, pending);
+      return {};
     },
-    offer: {
-      replace: (offer) => {
-        driver.feed({ type: 'offer', offer });
-        return {};
-      },
+    setOffer: (offer) => {
+      driver.feed({ type: 'offer', offer });
+      return {};
     },
   };
 }

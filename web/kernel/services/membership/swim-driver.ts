@@ -1,9 +1,8 @@
 // Drives the SWIM state machine (swim.ts): feeds it events, carries out its effects, and keeps
 // links to the members that it knows.
 import type { GroupId, PeerId } from '../../lib/ids.ts';
-import { membershipClient } from '../../clients/membership.ts';
-import type { membershipContract } from '../../protocol/contracts/membership.ts';
-import { networkClient } from '../../clients/network.ts';
+import { membershipContract } from '../../protocol/contracts/membership.ts';
+import { networkContract } from '../../protocol/contracts/network.ts';
 import type { ServiceContext } from '../../service.ts';
 import { MemberDialler } from './dialler.ts';
 import { IdleDetector } from './idle-detector.ts';
@@ -80,7 +79,7 @@ export class SwimDriver {
   async sendGoodbye(others: readonly PeerId[], moved: boolean): Promise<void> {
     const request = moved ? { moved } : {};
     const send = (peer: PeerId) =>
-      membershipClient.leave(this.context, request, { peer, timeoutMs: 500 });
+      this.context.ask(membershipContract.leave, request, { peer, timeoutMs: 500 });
     await Promise.all(others.map(send));
   }
 
@@ -116,7 +115,7 @@ export class SwimDriver {
       case 'wake':
         return this.idleness.wake();
       case 'unlink':
-        return networkClient.disconnect(this.context, { peer: effect.peer });
+        return this.context.ask(networkContract.disconnect, { peer: effect.peer });
     }
   }
 

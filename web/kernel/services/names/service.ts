@@ -69,22 +69,18 @@ export const namesService: ServiceFactory<typeof namesContract> = (
   return {
     contract: namesContract,
     handlers: {
-      own: {
-        replace: async ({ name, at }) => {
-          const own = { identity: self.identity, name, at };
-          cache({ ...own, signature: await signer.sign(nameStatement(self.network, own)) });
-          disseminator.schedule();
-          return {};
-        },
+      setOwnName: async ({ name, at }) => {
+        const own = { identity: self.identity, name, at };
+        cache({ ...own, signature: await signer.sign(nameStatement(self.network, own)) });
+        disseminator.schedule();
+        return {};
       },
-      known: {
-        update: ({ names }) => {
-          book.record(names.filter(({ identity }) => identity !== self.identity));
-          return {};
-        },
-        query: () => ({ names: book.list() }),
+      recordNames: ({ names }) => {
+        book.record(names.filter(({ identity }) => identity !== self.identity));
+        return {};
       },
-      gossip: gossip.handlers,
+      listNames: () => ({ names: book.list() }),
+      ...gossip.handlers,
     },
     async start() {
       disseminator.start();

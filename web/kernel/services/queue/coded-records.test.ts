@@ -13,9 +13,7 @@ import { encodeRecord } from './records/record-erasure-codec.ts';
 
 const claimAll = async (cluster: QueueCluster, tabs: readonly QueueTab[]) => {
   const asked = tabs.map((tab) =>
-    tab.dispatcher
-      .bus('test')
-      .ask(queueContract, 'claims', 'create', { jobs: [theJob] }, { timeoutMs: 60_000 }),
+    tab.dispatcher.bus('test').ask(queueContract.claim, { jobs: [theJob] }, { timeoutMs: 60_000 }),
   );
   const replies = await cluster.clock.finish(Promise.all(asked), 200_000);
   return replies.flatMap((reply, i) =>
@@ -26,7 +24,7 @@ const claimAll = async (cluster: QueueCluster, tabs: readonly QueueTab[]) => {
 };
 const tell = (cluster: QueueCluster, from: QueueTab, to: QueueTab, labels: Labels) =>
   cluster.clock.finish(
-    from.dispatcher.bus('test').ask(queueContract, 'records', 'insert', labels, { peer: to.peer }),
+    from.dispatcher.bus('test').ask(queueContract.announceParts, labels, { peer: to.peer }),
   );
 const keptBy = async (tab: QueueTab) => unwrap(await tab.storage.keys('records', ''));
 
@@ -180,7 +178,7 @@ describe('a group that restarts', () => {
 
 describe('two to eight concurrent claims', () => {
   it('make progress in a bounded number of attempts, whatever the delays', async () => {
-    // Each `claims create` call tries up to six records. Eight claimants for one record find a
+    // Each `claim` call tries up to six records. Eight claimants for one record find a
     // winner within this many calls.
     const callsMax = 12;
     for (let claimants = 2; claimants <= 8; claimants++) {
@@ -259,9 +257,7 @@ describe('an owner that dies', () => {
         owner!.dispatcher
           .bus('test')
           .ask(
-            queueContract,
-            'records',
-            'delete',
+            queueContract.deleteRecord,
             { record: claim.record, fence: claim.fence },
             { peer: holder.peer },
           ),
@@ -271,8 +267,7 @@ describe('an owner that dies', () => {
     }
     expect((await cluster.views(other!)).map(({ record }) => record)).toEqual([claim.record]);
     expect(
-      unwrap(await other!.dispatcher.bus('test').ask(queueContract, 'claims', 'query', {})).body
-        .claims,
+      unwrap(await other!.dispatcher.bus('test').ask(queueContract.listClaims, {})).body.claims,
     ).toHaveLength(1);
   });
 });

@@ -1,8 +1,7 @@
 // Caches the ledger's job summaries for the queue, and waits for input that the ledger has not
 // published yet.
 import type { JobId } from '../../lib/ids.ts';
-import { ledgerClient } from '../../clients/ledger.ts';
-import type { JobSummary } from '../../protocol/contracts/ledger.ts';
+import { ledgerContract, type JobSummary } from '../../protocol/contracts/ledger.ts';
 import type { queueContract } from '../../protocol/contracts/queue.ts';
 import { hasEnded } from '../../lib/jobs/terminal-states.ts';
 import type { ServiceContext } from '../../service.ts';
@@ -49,7 +48,7 @@ export class JobSummaryCache {
     const known = this.#jobs.get(job);
     if (known === undefined || !known.open || end <= known.items) return;
     const request = { job, from: end - 1, end, waitMs: appendWaitMs };
-    const reply = await ledgerClient.listBatches(this.context, request);
+    const reply = await this.context.ask(ledgerContract.listBatches, request);
     const summary = this.#jobs.get(job);
     if (reply.ok && summary !== undefined && reply.value.body.items > summary.items)
       this.#jobs.set(job, { ...summary, items: reply.value.body.items });

@@ -2,8 +2,7 @@
 // job has ended or is unknown, or whose holders are lost.
 import type { JobId, RecordId } from '../../lib/ids.ts';
 import { hasEnded } from '../../lib/jobs/terminal-states.ts';
-import { ledgerClient } from '../../clients/ledger.ts';
-import { runsElsewhere } from '../../protocol/contracts/ledger.ts';
+import { ledgerContract, runsElsewhere } from '../../protocol/contracts/ledger.ts';
 import { hasCheckpoints } from '../../protocol/jobs/job-manifest.ts';
 import type { Range } from '../../protocol/schemas.ts';
 import type { QueuedRecord } from './records/record-index.ts';
@@ -81,7 +80,7 @@ export class RecordSweeper {
     // checkpoints.
     for (const job of jobs.values())
       if (job.partial && runsElsewhere(job) && checkpoints.has(job.id))
-        void ledgerClient.findJob(context, { job: job.id });
+        void context.ask(ledgerContract.findJob, { job: job.id });
     // Soon after the start, a job may be unknown only because it is still in flight.
     if (now - this.#startedAt >= unknownJobMs) await checkpoints.sweep();
     for (const job of records.jobs()) {
@@ -136,7 +135,7 @@ export class RecordSweeper {
     let from = entries[0]!.record.range[0];
     const undecided: Range[] = [];
     while (from < end) {
-      const reply = await ledgerClient.listUndecided(context, {
+      const reply = await context.ask(ledgerContract.listUndecided, {
         job,
         from,
         end,

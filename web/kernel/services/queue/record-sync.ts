@@ -3,8 +3,7 @@
 import type { PeerId, RecordId } from '../../lib/ids.ts';
 import { callTimeoutMs } from '../../limits.ts';
 import type { Member } from '../../protocol/contracts/membership.ts';
-import { queueClient } from '../../clients/queue.ts';
-import type { queueContract } from '../../protocol/contracts/queue.ts';
+import { queueContract } from '../../protocol/contracts/queue.ts';
 import type { ServiceContext } from '../../service.ts';
 import type { RecordAppender } from './records/appender.ts';
 import type { QueuedRecord } from './records/record-index.ts';
@@ -79,8 +78,8 @@ export class RecordSync {
 
   async #pullFrom({ peer, identity }: Member): Promise<boolean> {
     const fetchPage = (after: RecordId | null) =>
-      queueClient.pullLabels(
-        this.context,
+      this.context.ask(
+        queueContract.pullLabels,
         { after, max: recordsPerPageMax },
         { peer, timeoutMs: callTimeoutMs },
       );

@@ -63,7 +63,7 @@ describe('the queue of a lone tab', () => {
     unwrap(await cluster.append(a!, singles(0, 2)));
     const claim = async () => {
       const request = { jobs: [theJob], delaysMs: [1_000] };
-      const reply = a!.bus.ask(queueContract, 'claims', 'create', request);
+      const reply = a!.bus.ask(queueContract.claim, request);
       return unwrap(await cluster.clock.finish(reply)).body.claim;
     };
     expect(await claim()).toBeNull();
@@ -89,7 +89,7 @@ describe('the queue of a lone tab', () => {
       ].map((range) => sealed(range as [number, number])),
     );
     const insert = (labels: object, functions: readonly unknown[]) =>
-      a!.dispatcher.bus('test').ask(queueContract, 'records', 'insert', {
+      a!.dispatcher.bus('test').ask(queueContract.announceParts, {
         ...head,
         ...labels,
         functions: [...functions],
@@ -158,7 +158,7 @@ describe('concurrent claims', () => {
           reply: await cluster.clock.finish(
             tab.dispatcher
               .bus('test')
-              .ask(queueContract, 'claims', 'create', { jobs: [theJob] }, { timeoutMs: 30_000 }),
+              .ask(queueContract.claim, { jobs: [theJob] }, { timeoutMs: 30_000 }),
           ),
         })),
       );
@@ -187,7 +187,7 @@ describe('concurrent claims', () => {
             cluster.tabs.map((tab) =>
               tab.dispatcher
                 .bus('test')
-                .ask(queueContract, 'claims', 'create', { jobs: [theJob] }, { timeoutMs: 30_000 }),
+                .ask(queueContract.claim, { jobs: [theJob] }, { timeoutMs: 30_000 }),
             ),
           ),
         );
@@ -227,7 +227,7 @@ describe('concurrent claims', () => {
     const other = cluster.tabs.find((tab) => tab !== first && tab !== claimant)!;
     const asked = other.dispatcher
       .bus('test')
-      .ask(queueContract, 'locks', 'create', { record }, { peer: first.peer });
+      .ask(queueContract.acquireLock, { record }, { peer: first.peer });
     expect(unwrap(await cluster.clock.finish(asked)).body).toMatchObject({ granted: true });
     let claim = await cluster.claim(claimant);
     for (let tries = 1; claim === null && tries < 3; tries++) {
@@ -252,7 +252,7 @@ describe('concurrent claims', () => {
             cluster.tabs.map((tab) =>
               tab.dispatcher
                 .bus('test')
-                .ask(queueContract, 'claims', 'create', { jobs: [theJob] }, { timeoutMs: 60_000 }),
+                .ask(queueContract.claim, { jobs: [theJob] }, { timeoutMs: 60_000 }),
             ),
           ),
           120_000,
@@ -265,9 +265,8 @@ describe('concurrent claims', () => {
           const before =
             other === undefined || other.tab === tab
               ? []
-              : unwrap(
-                  await other.tab.dispatcher.bus('test').ask(queueContract, 'claims', 'query', {}),
-                ).body.claims;
+              : unwrap(await other.tab.dispatcher.bus('test').ask(queueContract.listClaims, {}))
+                  .body.claims;
           expect(before.map((claim) => claim.record)).not.toContain(record);
           owned.set(record, { tab, stopAt });
           if (cluster.random.fraction() < 0.5) {
@@ -296,8 +295,8 @@ describe('an owner', () => {
     await cluster.clock.advance(5 * leaseMs);
     expect(a!.lost).toEqual([]);
     expect(await cluster.claim(b!)).toBeNull();
-    const [mine] = unwrap(await a!.dispatcher.bus('test').ask(queueContract, 'claims', 'query', {}))
-      .body.claims;
+    const [mine] = unwrap(await a!.dispatcher.bus('test').ask(queueContract.listClaims, {})).body
+      .claims;
     expect(mine!.record).toBe(claim.record);
     expect(mine!.stopAt).toBeGreaterThan(cluster.clock.now());
     expect((await cluster.views(b!))[0]).toMatchObject({ state: 'claimed', owner: a!.peer });
@@ -358,9 +357,7 @@ describe('an owner', () => {
       a!.dispatcher
         .bus('test')
         .ask(
-          queueContract,
-          'records',
-          'delete',
+          queueContract.deleteRecord,
           { record: claim.record, fence: 1 },
           { peer: holder!.peer },
         ),
@@ -402,7 +399,7 @@ describe('a holder', () => {
       cluster.clock.finish(
         tab.dispatcher
           .bus('test')
-          .ask(queueContract, 'locks', 'create', { record: claim.record }, { peer: back.peer }),
+          .ask(queueContract.acquireLock, { record: claim.record }, { peer: back.peer }),
       );
     expect(unwrap(await asked(other)).body).toMatchObject({
       granted: false,
@@ -553,7 +550,7 @@ describe('another member', () => {
     const cluster = await QueueCluster.of('ab');
     const [a, b] = cluster.tabs;
     const reply = await cluster.clock.finish(
-      b!.dispatcher.bus('test').ask(queueContract, 'claims', 'query', {}, { peer: a!.peer }),
+      b!.dispatcher.bus('test').ask(queueContract.listClaims, {}, { peer: a!.peer }),
     );
     expect(reply).toMatchObject({ ok: false, fault: { code: 'refused' } });
   });
@@ -570,9 +567,7 @@ describe('another member', () => {
         liar.dispatcher
           .bus('test')
           .ask(
-            queueContract,
-            'hints',
-            'update',
+            queueContract.hintClaims,
             { owned: [], released: [], ended: [claim.record] },
             { peer: tab.peer },
           ),

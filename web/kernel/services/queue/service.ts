@@ -13,7 +13,6 @@ import {
 import { hasEnded } from '../../lib/jobs/terminal-states.ts';
 import { partsPerSubmitterMax } from '../../limits.ts';
 import { groupsContract } from '../../protocol/contracts/groups.ts';
-import { ledgerClient } from '../../clients/ledger.ts';
 import { ledgerContract } from '../../protocol/contracts/ledger.ts';
 import { membershipContract } from '../../protocol/contracts/membership.ts';
 import { queueContract } from '../../protocol/contracts/queue.ts';
@@ -77,7 +76,7 @@ export const queueService: ServiceFactory<typeof queueContract> = (
   );
   const hints = new HintBatcher(clock, (message) => {
     for (const { peer, status } of group.others())
-      if (status === 'alive') context.tell(queueContract, 'hints', 'update', message, peer);
+      if (status === 'alive') context.tell(queueContract.hintClaims, message, peer);
   });
   const remove = (ids: readonly RecordId[], ended: boolean) => {
     void holder.remove(ids, ended);
@@ -145,7 +144,7 @@ export const queueService: ServiceFactory<typeof queueContract> = (
             ownerOf(entry) === peer,
         ),
     roundOf: async (job, item) => {
-      const reply = await ledgerClient.listUndecided(context, {
+      const reply = await context.ask(ledgerContract.listUndecided, {
         job,
         from: item,
         end: item + 1,
@@ -204,7 +203,7 @@ export const queueService: ServiceFactory<typeof queueContract> = (
     });
     const backlog = { waiting: claimant.waiting(open) };
     context.publish('changed', backlog);
-    context.tell(groupsContract, 'backlog', 'replace', backlog, context.self.peer);
+    context.tell(groupsContract.setBacklog, backlog, context.self.peer);
   }
 
   return {

@@ -84,11 +84,9 @@ function tab({ storage, profileRole = 'leader', cores = 4 }: TabOptions = {}) {
   register({
     contract: membershipContract,
     handlers: {
-      offer: {
-        replace: (offer: Offer) => {
-          offers.push(offer);
-          return {};
-        },
+      setOffer: (offer: Offer) => {
+        offers.push(offer);
+        return {};
       },
     },
     start: () => undefined,
@@ -100,12 +98,12 @@ function tab({ storage, profileRole = 'leader', cores = 4 }: TabOptions = {}) {
   bus.watch(resourcesContract, 'state', (state) => states.push(state));
   const ask = async (consent: boolean) => {
     const outcome = await clock.finish(
-      bus.ask(resourcesContract, 'consent', 'replace', { donating: consent }),
+      bus.ask(resourcesContract.setConsent, { donating: consent }),
     );
     return outcome.ok ? 'ok' : outcome.fault.code;
   };
   const report = (activity: object) =>
-    bus.tell(resourcesContract, 'activity', 'update', activity, self.peer);
+    bus.tell(resourcesContract.reportActivity, activity, self.peer);
   return {
     clock,
     bus,
@@ -234,7 +232,7 @@ test('"compute anyway" survives a reload, and ends when it is cleared or donatin
   await first.service.start();
   await first.ask(true);
   const insist = ({ bus, clock }: ReturnType<typeof tab>, on: boolean) =>
-    clock.finish(bus.ask(resourcesContract, 'anyway', 'replace', { job: on ? job : null }));
+    clock.finish(bus.ask(resourcesContract.forceJob, { job: on ? job : null }));
   await insist(first, true);
   first.input();
   await first.clock.advance(0);
@@ -246,7 +244,7 @@ test('"compute anyway" survives a reload, and ends when it is cleared or donatin
   second.input();
   await second.clock.advance(0);
   expect(second.last()).toMatchObject({ workersAllowed: 3, anyway: { job, alone: true } });
-  await second.bus.ask(resourcesContract, 'anyway', 'replace', { job: null });
+  await second.bus.ask(resourcesContract.forceJob, { job: null });
   await second.clock.advance(0);
   expect(second.last()).toMatchObject({ workersAllowed: 0, anyway: null });
 
@@ -262,7 +260,7 @@ test('validates, merges, stores and immediately applies limits', async () => {
   await service.start();
   await ask(true);
   const update = async (change: object) => {
-    const outcome = await clock.finish(bus.ask(resourcesContract, 'limits', 'update', change));
+    const outcome = await clock.finish(bus.ask(resourcesContract.setLimits, change));
     return outcome.ok ? outcome.value.body.limits : outcome.fault.code;
   };
   expect(await update({ cores: 2 })).toEqual({ ...defaultLimits(4, 8_192), cores: 2 });
@@ -299,9 +297,9 @@ test('a limit set before the database opens preserves the other limits and the c
   ];
   const schedule = [{ days: [6], from: 0, until: 0 }];
   const limit = async ({ clock, bus }: ReturnType<typeof tab>, change: object) =>
-    expect(
-      await clock.finish(bus.ask(resourcesContract, 'limits', 'update', change)),
-    ).toMatchObject({ ok: true });
+    expect(await clock.finish(bus.ask(resourcesContract.setLimits, change))).toMatchObject({
+      ok: true,
+    });
   const before = tab({ storage: database });
   await before.service.start();
   await before.ask(true);
@@ -428,9 +426,7 @@ test('finishing lets running work end and then stops; input stops it immediately
   const finish = async () => {
     reportWorkers(1, 1);
     await clock.advance(0);
-    await clock.finish(
-      bus.ask(resourcesContract, 'consent', 'replace', { donating: false, finish: true }),
-    );
+    await clock.finish(bus.ask(resourcesContract.setConsent, { donating: false, finish: true }));
   };
   await finish();
   expect(last()).toMatchObject({
@@ -453,9 +449,7 @@ test('finishing stops immediately if nothing is running', async () => {
   const { service, clock, bus, ask, last } = tab();
   await service.start();
   await ask(true);
-  await clock.finish(
-    bus.ask(resourcesContract, 'consent', 'replace', { donating: false, finish: true }),
-  );
+  await clock.finish(bus.ask(resourcesContract.setConsent, { donating: false, finish: true }));
   expect(last()).toMatchObject({ state: 'off', consent: false, finishing: false });
 });
 
@@ -481,8 +475,7 @@ test('advertises the typical idle period to the group', async () => {
 test('a pause overrides everything else, survives a restart, and can be ended early', async () => {
   const storage = memoryStorage(seededRandom('pause'), { durable: true });
   const { service, clock, bus, ask, input, last } = tab({ storage });
-  const pause = (ms: number) =>
-    clock.finish(bus.ask(resourcesContract, 'pause', 'replace', { ms }));
+  const pause = (ms: number) => clock.finish(bus.ask(resourcesContract.pause, { ms }));
   await service.start();
   await ask(true);
   await pause(3_600_000);

@@ -5,7 +5,7 @@ import * as v from 'valibot';
 import { waitAtMost } from '../../lib/async/wait-at-most.ts';
 import { isHex64, jobId, type JobId } from '../../lib/ids.ts';
 import { FaultError } from '../../lib/outcome.ts';
-import { membershipClient } from '../../clients/membership.ts';
+import { membershipContract } from '../../protocol/contracts/membership.ts';
 import {
   pauseMsMax,
   resourcesContract,
@@ -62,32 +62,28 @@ export const resourcesService: ServiceFactory<typeof resourcesContract> = (conte
 class ResourcesService implements Service<typeof resourcesContract> {
   readonly contract = resourcesContract;
   readonly handlers: Service<typeof resourcesContract>['handlers'] = {
-    state: { get: () => this.#decideNow().state },
-    limits: { update: (change) => this.#updateLimits(change) },
-    pause: { replace: ({ ms }) => this.#pause(ms) },
-    anyway: { replace: ({ job }) => this.#forceJob(job) },
-    activity: {
-      update: ({
-        workers,
-        itemsPerSecond = this.#itemsPerSecond,
-        storedBytes = this.#storedBytes,
-        evictableBytes = this.#evictableBytes,
-      }) => {
-        [this.#itemsPerSecond, this.#storedBytes] = [itemsPerSecond, storedBytes];
-        this.#evictableBytes = evictableBytes;
-        if (workers === undefined) this.#offerSoon();
-        else this.#onWorkerCounts(workers);
-        return {};
-      },
+    getState: () => this.#decideNow().state,
+    setLimits: (change) => this.#updateLimits(change),
+    pause: ({ ms }) => this.#pause(ms),
+    forceJob: ({ job }) => this.#forceJob(job),
+    reportActivity: ({
+      workers,
+      itemsPerSecond = this.#itemsPerSecond,
+      storedBytes = this.#storedBytes,
+      evictableBytes = this.#evictableBytes,
+    }) => {
+      [this.#itemsPerSecond, this.#storedBytes] = [itemsPerSecond, storedBytes];
+      this.#evictableBytes = evictableBytes;
+      if (workers === undefined) this.#offerSoon();
+      else this.#onWorkerCounts(workers);
+      return {};
     },
-    disk: { update: () => this.#measureDisk().then(() => ({})) },
-    probes: {
-      insert: (measurement) => {
-        this.#foreignLoad.onProbe(measurement);
-        return {};
-      },
+    measureDisk: () => this.#measureDisk().then(() => ({})),
+    reportContention: (measurement) => {
+      this.#foreignLoad.onProbe(measurement);
+      return {};
     },
-    consent: { replace: ({ donating, finish }) => this.#replaceConsent(donating, finish === true) },
+    setConsent: ({ donating, finish }) => this.#replaceConsent(donating, finish === true),
   };
   #consent: boolean | null = null;
   #chosen: ChosenLimits = {};
@@ -406,7 +402,7 @@ class ResourcesService implements Service<typeof resourcesContract> {
     if (!urgent && wait > 0) return this.#offerTimer.start(wait);
     this.#offered = offer;
     this.#offeredAt = clock.now();
-    void membershipClient.setOffer(this.context, offer).then((outcome) => {
+    void this.context.ask(membershipContract.setOffer, offer).then((outcome) => {
       // A tab without a group has no membership service.
       if (!outcome.ok && outcome.fault.code !== 'unknown-uri')
         this.context.platform.report(

@@ -1,6 +1,6 @@
 // Fetches the tracker's listing, and keeps the reports in it so that the next one carries only
 // those that have changed.
-import { trackerClient } from '../../clients/tracker.ts';
+import { trackerContract } from '../../protocol/contracts/tracker.ts';
 import type { GroupId, PeerId } from '../../lib/ids.ts';
 import type { StatusReport } from '../../protocol/contracts/roster.ts';
 import type { MachineTab } from '../../protocol/donors/machines.ts';
@@ -51,7 +51,7 @@ export class ListingReader {
   }
 
   async #fetch(opened: GroupId[], since = this.#version): Promise<OpenedListing | undefined> {
-    const reply = await trackerClient.getListing(this.bus, { opened, since });
+    const reply = await this.bus.ask(trackerContract.getListing, { opened, since });
     const listing = reply.ok ? reply.value.body.listing : null;
     if (listing === null) return undefined;
     const tabs = this.#merge(listing);

@@ -1,6 +1,6 @@
 // Sends this tab's status report to the server for as long as somebody looks at the roster. It
 // renews no lease, so a dormant tab reports without waking.
-import { trackerClient } from '../../clients/tracker.ts';
+import { trackerContract } from '../../protocol/contracts/tracker.ts';
 import type { StatusReport } from '../../protocol/contracts/roster.ts';
 import { watchLeaseMs } from '../../protocol/contracts/roster-listing.ts';
 import { Timer } from '../../runtime/timer.ts';
@@ -48,6 +48,6 @@ export class Reporter {
     if (json !== this.#last.json)
       this.#last = { json, sealed: this.cipher.seal(this.bus.self.peer, report) };
     else if (!isAnswer) return;
-    await trackerClient.sendReport(this.bus, { report: this.#last.sealed });
+    await this.bus.ask(trackerContract.sendReport, { report: this.#last.sealed });
   }
 }

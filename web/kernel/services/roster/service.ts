@@ -1,10 +1,8 @@
 // The roster service lists the machines of all groups, including dormant donors. Each tab speaks
 // only for itself, through the tracker: a listing that members passed on would let them speak for
 // each other, and would not reach the dormant tabs without waking them.
-import { executorClient } from '../../clients/executor.ts';
-import { namesClient } from '../../clients/names.ts';
-import { schedulerClient } from '../../clients/scheduler.ts';
-import { trackerClient } from '../../clients/tracker.ts';
+import { executorContract } from '../../protocol/contracts/executor.ts';
+import { schedulerContract } from '../../protocol/contracts/scheduler.ts';
 import type { GroupId, IdentityId } from '../../lib/ids.ts';
 import { FaultError } from '../../lib/outcome.ts';
 import { membershipContract, type Member } from '../../protocol/contracts/membership.ts';
@@ -42,9 +40,9 @@ export const rosterService: ServiceFactory<typeof rosterContract> = (context) =>
   });
 
   async function ownReport(): Promise<StatusReport> {
-    const reply = await executorClient.getItemTime(context);
+    const reply = await context.ask(executorContract.getItemTime, {});
     const itemTime = reply.ok ? reply.value.body.itemTime : null;
-    const work = await schedulerClient.getState(context);
+    const work = await context.ask(schedulerContract.getState, {});
     return {
       ...reportOf(members[0]!),
       browser: platform.machine.browser ?? '',
@@ -91,21 +89,17 @@ export const rosterService: ServiceFactory<typeof rosterContract> = (context) =>
   async function listMachines(opened: GroupId[], awaitsSilence: boolean): Promise<Roster> {
     const listing = isOnline ? await reader.read(opened, awaitsSilence) : undefined;
     if (listing === undefined) return fallBack();
-    await namesClient.recordNames(context, { names: reportedNames(listing.tabs) });
+    await context.ask(namesContract.recordNames, { names: reportedNames(listing.tabs) });
     return rosterOf(listing, self.peer);
   }
 
   return {
     contract: rosterContract,
     handlers: {
-      machines: {
-        query: ({ opened = [], awaitsSilence = false }) => listMachines(opened, awaitsSilence),
-      },
-      totals: {
-        get: async () => {
-          const reply = await trackerClient.getTotals(context);
-          return (reply.ok ? reply.value.body.totals : null) ?? fallBack().totals;
-        },
+      listMachines: ({ opened = [], awaitsSilence = false }) => listMachines(opened, awaitsSilence),
+      getTotals: async () => {
+        const reply = await context.ask(trackerContract.getTotals, {});
+        return (reply.ok ? reply.value.body.totals : null) ?? fallBack().totals;
       },
     },
     start() {

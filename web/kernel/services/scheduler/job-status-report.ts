@@ -5,19 +5,17 @@ import { hasEnded } from '../../lib/jobs/terminal-states.ts';
 import { FaultError, unwrap } from '../../lib/outcome.ts';
 import { countItems, union } from '../../lib/collections/range-list.ts';
 import type { ReplyOf } from '../../protocol/contract.ts';
-import { executorClient } from '../../clients/executor.ts';
-import { ledgerClient } from '../../clients/ledger.ts';
-import type { JobSummary } from '../../protocol/contracts/ledger.ts';
+import { executorContract } from '../../protocol/contracts/executor.ts';
+import { ledgerContract, type JobSummary } from '../../protocol/contracts/ledger.ts';
 import type { Member } from '../../protocol/contracts/membership.ts';
-import { queueClient } from '../../clients/queue.ts';
-import { schedulerClient } from '../../clients/scheduler.ts';
-import { type schedulerContract, statusRunsMax } from '../../protocol/contracts/scheduler.ts';
+import { queueContract } from '../../protocol/contracts/queue.ts';
+import { schedulerContract, statusRunsMax } from '../../protocol/contracts/scheduler.ts';
 import type { ServiceContext } from '../../service.ts';
 import { pollTimeoutMs } from './timing.ts';
 
 type Scheduler = typeof schedulerContract;
-export type MemberJobStatus = ReplyOf<Scheduler, 'standings', 'get'>;
-type GroupJobStatus = ReplyOf<Scheduler, 'standings', 'query'>;
+export type MemberJobStatus = ReplyOf<Scheduler['getMemberStatus']>;
+type GroupJobStatus = ReplyOf<Scheduler['collectJobStatus']>;
 
 /** What this tab does for the job; `excludedBy` says why it does nothing, if so. */
 export async function localJobStatus(
@@ -27,8 +25,8 @@ export async function localJobStatus(
   allocated: boolean | null,
   excludedBy: () => string,
 ): Promise<MemberJobStatus> {
-  const { running } = unwrap(await executorClient.listRuns(context)).body;
-  const { claims } = unwrap(await queueClient.listClaims(context)).body;
+  const { running } = unwrap(await context.ask(executorContract.listRuns, {})).body;
+  const { claims } = unwrap(await context.ask(queueContract.listClaims, {})).body;
   const jobRuns = running.filter((run) => run.job === job);
   const runs = jobRuns
     .slice(0, statusRunsMax)
@@ -74,21 +72,22 @@ export async function groupJobStatus(
 ): Promise<GroupJobStatus> {
   const replies = members.map(async ({ peer, identity }) => {
     if (peer === context.self.peer) return { peer, identity, standing: await localStatus() };
-    const reply = await schedulerClient.getMemberStatus(
-      context,
+    const reply = await context.ask(
+      schedulerContract.getMemberStatus,
       { job, withDecisions: true },
       { peer, timeoutMs: pollTimeoutMs },
     );
     return { peer, identity, standing: reply.ok ? reply.value.body : null };
   });
-  const { jobs } = unwrap(await ledgerClient.listJobs(context, { job })).body;
+  const { jobs } = unwrap(await context.ask(ledgerContract.listJobs, { job })).body;
   const summary = jobs.find(({ id }) => id === job);
   if (summary === undefined)
     throw new FaultError('not-found', 'The job was not found in this tab.');
   const root =
     summary.sharding &&
-    unwrap(await ledgerClient.listLeases(context, { job, groups: [context.self.group()] })).body;
-  const { records } = unwrap(await queueClient.listRecords(context, { job })).body;
+    unwrap(await context.ask(ledgerContract.listLeases, { job, groups: [context.self.group()] }))
+      .body;
+  const { records } = unwrap(await context.ask(queueContract.listRecords, { job })).body;
   const count = (state: (typeof records)[number]['state']) =>
     records.filter((record) => record.state === state).length;
   const lentItems =

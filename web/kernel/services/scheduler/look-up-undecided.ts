@@ -1,6 +1,10 @@
 // Looks up which items of a claimed part are still undecided in the local ledger.
-import { ledgerClient } from '../../clients/ledger.ts';
-import type { DonorTally, LongItem, LookupScope } from '../../protocol/contracts/ledger.ts';
+import {
+  ledgerContract,
+  type DonorTally,
+  type LongItem,
+  type LookupScope,
+} from '../../protocol/contracts/ledger.ts';
 import type { Claim } from '../../protocol/contracts/queue.ts';
 import type { Bus } from '../../service.ts';
 import { spansBefore, spansFrom, type UndecidedRange } from './spans.ts';
@@ -23,7 +27,7 @@ export async function lookUpUndecided(
   { job, range }: Claim,
   scope: LookupScope = 'runnable',
 ): Promise<UndecidedItems | undefined> {
-  const reply = await ledgerClient.listUndecided(bus, {
+  const reply = await bus.ask(ledgerContract.listUndecided, {
     job,
     from: range[0],
     end: range[1],

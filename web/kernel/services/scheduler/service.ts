@@ -18,8 +18,6 @@ import { groupsContract } from '../../protocol/contracts/groups.ts';
 import { ledgerContract, type JobSummary } from '../../protocol/contracts/ledger.ts';
 import { membershipContract } from '../../protocol/contracts/membership.ts';
 import { queueContract } from '../../protocol/contracts/queue.ts';
-import { membershipClient } from '../../clients/membership.ts';
-import { resourcesClient } from '../../clients/resources.ts';
 import { resourcesContract } from '../../protocol/contracts/resources.ts';
 import { schedulerContract } from '../../protocol/contracts/scheduler.ts';
 import { Timer } from '../../runtime/timer.ts';
@@ -51,9 +49,7 @@ export const schedulerService: ServiceFactory<typeof schedulerContract> = (
     published = serialized;
     context.publish('given', now);
     context.tell(
-      resourcesContract,
-      'activity',
-      'update',
+      resourcesContract.reportActivity,
       { itemsPerSecond: now.itemsPerSecond },
       context.self.peer,
     );
@@ -81,82 +77,61 @@ export const schedulerService: ServiceFactory<typeof schedulerContract> = (
   return {
     contract: schedulerContract,
     handlers: {
-      receipts: { query: async () => ({ receipts: await donor.receipts.list() }) },
-      jobs: { submit: async ({ job }) => ({ parts: await steward.submit(job) }) },
-      team: {
-        replace: ({ mark }) => {
-          donor.setTeam(mark);
-          return {};
-        },
+      listReceipts: async () => ({ receipts: await donor.receipts.list() }),
+      queueFirstParts: async ({ job }) => ({ parts: await steward.submit(job) }),
+      setTeam: ({ mark }) => {
+        donor.setTeam(mark);
+        return {};
       },
-      allocations: {
-        update: ({ job, allocated }, { from }) => {
-          if (view.members.some(({ peer }) => peer === from))
-            view.onAllocation(from, job, allocated);
-          return { declined: allocated && donor.gate.declines(job) };
-        },
+      allocate: ({ job, allocated }, { from }) => {
+        if (view.members.some(({ peer }) => peer === from)) view.onAllocation(from, job, allocated);
+        return { declined: allocated && donor.gate.declines(job) };
       },
-      tails: {
-        get: ({ job }) => {
-          const summary = view.jobs.get(job);
-          return summary === undefined ? noTail : planCopies(tracker.read(), summary).tail;
-        },
+      getTail: ({ job }) => {
+        const summary = view.jobs.get(job);
+        return summary === undefined ? noTail : planCopies(tracker.read(), summary).tail;
       },
-      decisions: {
-        insert: ({ job, decision }) => {
-          log.add(job, decision);
-          return {};
-        },
+      logDecision: ({ job, decision }) => {
+        log.add(job, decision);
+        return {};
       },
-      moves: {
-        lookup: ({ job }) => ({ free: donor.migrator.isFreeFor(job) }),
-        update: async ({ job, item }, { identity }) => ({
-          ready: await donor.migrator.prefetch(job, item, identity),
-        }),
+      proposeMove: ({ job }) => ({ free: donor.migrator.isFreeFor(job) }),
+      prepareMove: async ({ job, item }, { identity }) => ({
+        ready: await donor.migrator.prefetch(job, item, identity),
+      }),
+      listRunningItems: ({ job }) => ({ items: donor.migrator.items(job) }),
+      moveItem: ({ job, item }, { identity }) => {
+        const manifest = view.jobs.get(job)?.manifest;
+        if (manifest?.submitter !== identity)
+          throw new FaultError('refused', 'Only the submitter of a job can move its items.');
+        // Each voter has to compute an item alone.
+        return { left: !isVoted(manifest) && donor.migrator.evict(job, item) };
       },
-      items: {
-        query: ({ job }) => ({ items: donor.migrator.items(job) }),
-        delete: ({ job, item }, { identity }) => {
-          const manifest = view.jobs.get(job)?.manifest;
-          if (manifest?.submitter !== identity)
-            throw new FaultError('refused', 'Only the submitter of a job can move its items.');
-          // Each voter has to compute an item alone.
-          return { left: !isVoted(manifest) && donor.migrator.evict(job, item) };
-        },
+      stopOrphan: ({ record }) => {
+        donor.supervisor.onRejected(record);
+        return {};
       },
-      orphans: {
-        delete: ({ record }) => {
-          donor.supervisor.onRejected(record);
-          return {};
-        },
+      listLocalStates: async ({ job, range }) => ({
+        checkpoints: await donor.checkpoints.offer(job, range),
+      }),
+      handOverStates: () => {
+        void donor.checkpoints.handOverAll();
+        return {};
       },
-      states: {
-        query: async ({ job, range }) => ({
-          checkpoints: await donor.checkpoints.offer(job, range),
-        }),
-        submit: () => {
-          void donor.checkpoints.handOverAll();
-          return {};
-        },
-      },
-      standings: {
-        get: ({ job, withDecisions = false }) => localStatus(job, withDecisions),
-        query: ({ job }) =>
-          groupJobStatus(context, job, view.members, () => localStatus(job, true)),
-      },
-      state: {
-        get: () => {
-          const { parts, items, cpuMs, waitingFor } = contribution();
-          const itemsFailed = donor.contribution.failed;
-          return {
-            ...donor.counts(),
-            partsDone: parts,
-            itemsDone: items,
-            itemsFailed,
-            cpuMs,
-            waitingFor,
-          };
-        },
+      getMemberStatus: ({ job, withDecisions = false }) => localStatus(job, withDecisions),
+      collectJobStatus: ({ job }) =>
+        groupJobStatus(context, job, view.members, () => localStatus(job, true)),
+      getState: () => {
+        const { parts, items, cpuMs, waitingFor } = contribution();
+        const itemsFailed = donor.contribution.failed;
+        return {
+          ...donor.counts(),
+          partsDone: parts,
+          itemsDone: items,
+          itemsFailed,
+          cpuMs,
+          waitingFor,
+        };
       },
     },
     start: () => {
@@ -172,7 +147,9 @@ export const schedulerService: ServiceFactory<typeof schedulerContract> = (
         tracker.setMembers(members);
         steward.onMembersChanged();
       });
-      void membershipClient.awaitContacts(context).then(({ ok }) => ok && steward.onJoined());
+      void context
+        .ask(membershipContract.awaitContacts, {})
+        .then(({ ok }) => ok && steward.onJoined());
       context.watch(groupsContract, 'view', (groups) => steward.setGroups(groups));
       context.watch(ledgerContract, 'jobs', (publication) => {
         const jobs = new Map<JobId, JobSummary>(publication.jobs.map((job) => [job.id, job]));
@@ -181,7 +158,7 @@ export const schedulerService: ServiceFactory<typeof schedulerContract> = (
         const forcedJob = view.resources?.anyway?.job;
         const forced = forcedJob && jobs.get(forcedJob);
         if (forcedJob && (!forced || hasEnded(forced)))
-          void resourcesClient.forceJob(context, { job: null });
+          void context.ask(resourcesContract.forceJob, { job: null });
         changed();
       });
       context.watch(ledgerContract, 'decided', ({ job, ranges, ended }) => {

@@ -20,10 +20,9 @@ import {
 import { uncovered } from '../../lib/collections/uncovered-ranges.ts';
 import { groupPeersMax, itemAttemptsMax } from '../../limits.ts';
 import type { RootStatus } from '../../protocol/contracts/ledger-shards.ts';
-import { ledgerClient } from '../../clients/ledger.ts';
-import type { JobSummary } from '../../protocol/contracts/ledger.ts';
-import { queueClient } from '../../clients/queue.ts';
-import { schedulerClient } from '../../clients/scheduler.ts';
+import { ledgerContract, type JobSummary } from '../../protocol/contracts/ledger.ts';
+import { queueContract } from '../../protocol/contracts/queue.ts';
+import { schedulerContract } from '../../protocol/contracts/scheduler.ts';
 import {
   reportsMax,
   type Adoption,
@@ -263,7 +262,7 @@ export class ShardCoordinator {
         this.#monitor.group(group).isRacing = true;
     if (plan.reason === undefined) return;
     const decision = { reason: plan.reason, range: hull(ranges) };
-    void schedulerClient.logDecision(this.host.context, { job: this.job, decision });
+    void this.host.context.ask(schedulerContract.logDecision, { job: this.job, decision });
   }
 
   /** The lease covers the whole run, decided items too, because its results are announced together. */
@@ -280,7 +279,9 @@ export class ShardCoordinator {
       (await this.#undecided(range, round)).length === 0
     )
       return;
-    const { batches } = unwrap(await ledgerClient.listBatches(context, { job, from, end })).body;
+    const { batches } = unwrap(
+      await context.ask(ledgerContract.listBatches, { job, from, end }),
+    ).body;
     if (batches.length !== 1) return;
     await this.#grant(
       [{ batch: batches[0]!.batch ?? undefined, round, ranges: [range] }],
@@ -323,7 +324,9 @@ export class ShardCoordinator {
 
   async #undecided([from, end]: Range, round: number): Promise<Range[]> {
     const lookup = { job: this.job, from, end, max: 10_000, scope: 'root' as const };
-    const { undecided } = unwrap(await ledgerClient.listUndecided(this.host.context, lookup)).body;
+    const { undecided } = unwrap(
+      await this.host.context.ask(ledgerContract.listUndecided, lookup),
+    ).body;
     return undecided.filter((span) => span.round === round).map(({ range }) => range);
   }
 
@@ -413,10 +416,10 @@ export class ShardCoordinator {
     if (!hasCheckpoints(this.manifest)) return [];
     const { job, host } = this;
     const { groups } = unwrap(
-      await ledgerClient.listPreviousGroups(host.context, { job, ranges }),
+      await host.context.ask(ledgerContract.listPreviousGroups, { job, ranges }),
     ).body;
     const { checkpoints } = unwrap(
-      await queueClient.listCheckpoints(host.context, { job, range: hull(ranges) }),
+      await host.context.ask(queueContract.listCheckpoints, { job, range: hull(ranges) }),
     ).body;
     return [
       ...new Set([...(checkpoints.length > 0 ? [host.context.self.group()] : []), ...groups]),
@@ -437,7 +440,7 @@ export class ShardCoordinator {
     if (this.#summary.state !== 'queued' || runsElsewhere || (await this.#homeCensus()).claims > 0)
       return;
     const { unloadable } = unwrap(
-      await ledgerClient.getFold(this.host.context, { job: this.job }),
+      await this.host.context.ask(ledgerContract.getFold, { job: this.job }),
     ).body;
     for (let reports = unloadable; reports < itemAttemptsMax; reports++)
       await this.#write({ kind: 'unloadable', message });
@@ -456,7 +459,8 @@ export class ShardCoordinator {
   }
 
   async #status(groups?: GroupId[]): Promise<RootStatus> {
-    return unwrap(await ledgerClient.listLeases(this.host.context, { job: this.job, groups })).body;
+    return unwrap(await this.host.context.ask(ledgerContract.listLeases, { job: this.job, groups }))
+      .body;
   }
 
   async #revoke(lease: EventId, ranges: RangeList): Promise<void> {
@@ -468,7 +472,7 @@ export class ShardCoordinator {
   async #write(body: EventBody): Promise<void> {
     assert(this.#isLocked, 'the coordinator writes only under its lock');
     unwrap(
-      await ledgerClient.createEvent(this.host.context, {
+      await this.host.context.ask(ledgerContract.createEvent, {
         job: this.job,
         body,
         acknowledged: false,
@@ -484,7 +488,7 @@ export class ShardCoordinator {
     for (;;) {
       const page = { job: this.job, from: this.#eventsRead };
       const { changes, next } = unwrap(
-        await ledgerClient.listLeaseChanges(this.host.context, page),
+        await this.host.context.ask(ledgerContract.listLeaseChanges, page),
       ).body;
       if (next === page.from) return;
       this.#eventsRead = next;

@@ -6,18 +6,16 @@ import { evictOldest } from '../../lib/collections/evict-oldest.ts';
 import { hasEnded, takesDeliveries } from '../../lib/jobs/terminal-states.ts';
 import { FaultError, unwrap } from '../../lib/outcome.ts';
 import { heartbeatTimeoutMs, slowTransferMsMax } from '../../limits.ts';
-import { durabilityClient } from '../../clients/durability.ts';
-import { ledgerClient } from '../../clients/ledger.ts';
-import type { JobSummary } from '../../protocol/contracts/ledger.ts';
-import { shardsClient } from '../../clients/shards.ts';
+import { durabilityContract } from '../../protocol/contracts/durability.ts';
+import { ledgerContract, type JobSummary } from '../../protocol/contracts/ledger.ts';
 import {
+  shardsContract,
   offersMax,
   type Grant,
   type Heartbeat,
   type JobOffer,
-  type shardsContract,
 } from '../../protocol/contracts/shards.ts';
-import { trackerClient } from '../../clients/tracker.ts';
+import { trackerContract } from '../../protocol/contracts/tracker.ts';
 import type { Delivery } from '../../protocol/jobs/shard.ts';
 import type { Call, Handlers } from '../../service.ts';
 import { ShardCoordinator } from './coordinator.ts';
@@ -46,63 +44,57 @@ export class HomeGroup {
   }
 
   readonly handlers: Handlers<typeof shardsContract> = {
-    offers: { query: async () => ({ offers: await this.#offers() }) },
-    heartbeats: {
-      update: async ({ heartbeat, clock }, call) => {
-        const { context } = this.host;
-        const summary = this.#requireHomeJob(heartbeat.job);
-        const job = summary.id;
-        this.#recordCaller(heartbeat.groups[0]!, call);
-        const options = { peer: await leaderOf(this.host, job), timeoutMs: remoteTimeoutMs / 2 };
-        let reply = await shardsClient.forwardHeartbeat(context, heartbeat, options);
-        if (!reply.ok && this.demand.isNeglected(summary))
-          reply = await shardsClient.forwardHeartbeat(context, heartbeat);
-        return {
-          grant: unwrap(reply).body,
-          manifest:
-            clock === null ? unwrap(await ledgerClient.fetchJob(context, { job })).body : null,
-          settings: unwrap(
-            await ledgerClient.listMissingSettings(context, { job, clock: clock ?? {} }),
-          ).body.events,
-        };
-      },
-      insert: (heartbeat, call) => this.#answer(heartbeat, call),
+    listOffers: async () => ({ offers: await this.#offers() }),
+    sendHeartbeat: async ({ heartbeat, clock }, call) => {
+      const { context } = this.host;
+      const summary = this.#requireHomeJob(heartbeat.job);
+      const job = summary.id;
+      this.#recordCaller(heartbeat.groups[0]!, call);
+      const options = { peer: await leaderOf(this.host, job), timeoutMs: remoteTimeoutMs / 2 };
+      let reply = await context.ask(shardsContract.forwardHeartbeat, heartbeat, options);
+      if (!reply.ok && this.demand.isNeglected(summary))
+        reply = await context.ask(shardsContract.forwardHeartbeat, heartbeat);
+      return {
+        grant: unwrap(reply).body,
+        manifest:
+          clock === null ? unwrap(await context.ask(ledgerContract.fetchJob, { job })).body : null,
+        settings: unwrap(
+          await context.ask(ledgerContract.listMissingSettings, { job, clock: clock ?? {} }),
+        ).body.events,
+      };
     },
-    leases: {
-      create: async (adoption) => {
-        const peer = await leaderOf(this.host, this.#requireHomeJob(adoption.job).id);
-        const options = { peer, timeoutMs: remoteTimeoutMs / 2 };
-        return unwrap(await shardsClient.forwardAdoption(this.host.context, adoption, options))
-          .body;
-      },
-      insert: (adoption, call) =>
-        this.#coordinatorOf(this.#requireHomeJob(adoption.job, call)).adopt(adoption),
+    forwardHeartbeat: (heartbeat, call) => this.#answer(heartbeat, call),
+    requestAdoption: async (adoption) => {
+      const peer = await leaderOf(this.host, this.#requireHomeJob(adoption.job).id);
+      const options = { peer, timeoutMs: remoteTimeoutMs / 2 };
+      return unwrap(await this.host.context.ask(shardsContract.forwardAdoption, adoption, options))
+        .body;
     },
-    deliveries: {
-      create: async ({ job, delivery }, { from }) => {
-        const { context, members } = this.host;
-        const summary = this.#requireHomeJob(job);
-        if (!takesDeliveries(summary)) return {};
-        // A member's request is not passed on again, which prevents loops.
-        if (!mayServe(this.host, summary) && !members.some(({ peer }) => peer === from)) {
-          const options = { peer: await leaderOf(this.host, job), timeoutMs: slowTransferMsMax };
-          return unwrap(await shardsClient.deliver(context, { job, delivery }, options)).body;
-        }
-        if (this.#verifications >= verificationsMax)
-          throw new FaultError('overloaded', 'This tab is verifying too many deliveries.');
-        this.#verifications++;
-        await this.#receive(job, delivery).finally(() => this.#verifications--);
-        return {};
-      },
-      insert: async ({ job, delivery, failed, tookMs, unsteady }, call) => {
-        await this.#coordinatorOf(this.#requireHomeJob(job, call)).record(
-          delivery,
-          failed,
-          tookMs,
-          unsteady,
-        );
-        return {};
-      },
+    forwardAdoption: (adoption, call) =>
+      this.#coordinatorOf(this.#requireHomeJob(adoption.job, call)).adopt(adoption),
+    deliver: async ({ job, delivery }, { from }) => {
+      const { context, members } = this.host;
+      const summary = this.#requireHomeJob(job);
+      if (!takesDeliveries(summary)) return {};
+      // A member's request is not passed on again, which prevents loops.
+      if (!mayServe(this.host, summary) && !members.some(({ peer }) => peer === from)) {
+        const options = { peer: await leaderOf(this.host, job), timeoutMs: slowTransferMsMax };
+        return unwrap(await context.ask(shardsContract.deliver, { job, delivery }, options)).body;
+      }
+      if (this.#verifications >= verificationsMax)
+        throw new FaultError('overloaded', 'This tab is verifying too many deliveries.');
+      this.#verifications++;
+      await this.#receive(job, delivery).finally(() => this.#verifications--);
+      return {};
+    },
+    forwardDelivery: async ({ job, delivery, failed, tookMs, unsteady }, call) => {
+      await this.#coordinatorOf(this.#requireHomeJob(job, call)).record(
+        delivery,
+        failed,
+        tookMs,
+        unsteady,
+      );
+      return {};
     },
   };
 
@@ -146,7 +138,7 @@ export class HomeGroup {
       if (!coordinated.has(job)) this.#coordinators.delete(job);
     if (needingWorkers.join() === this.#announced) return;
     unwrap(
-      await trackerClient.setDemand(context, {
+      await context.ask(trackerContract.setDemand, {
         jobs: needingWorkers.slice(0, offersMax),
       }),
     );
@@ -204,7 +196,11 @@ export class HomeGroup {
   async #receive(job: JobId, delivery: Delivery): Promise<void> {
     const { context } = this.host;
     const verified = unwrap(
-      await ledgerClient.verifyBundle(context, { job, delivery }, { timeoutMs: slowTransferMsMax }),
+      await context.ask(
+        ledgerContract.verifyBundle,
+        { job, delivery },
+        { timeoutMs: slowTransferMsMax },
+      ),
     ).body;
     const request = {
       job,
@@ -212,7 +208,7 @@ export class HomeGroup {
       ...verified,
     };
     unwrap(
-      await shardsClient.forwardDelivery(context, request, {
+      await context.ask(shardsContract.forwardDelivery, request, {
         peer: await leaderOf(this.host, job),
         timeoutMs: remoteTimeoutMs,
       }),
@@ -232,7 +228,7 @@ export class HomeGroup {
     );
     const subject = { kind: 'bundle', id: bundle, source, linked } as const;
     const { group } = unwrap(
-      await durabilityClient.ensureCopies(context, subject, {
+      await context.ask(durabilityContract.ensureCopies, subject, {
         timeoutMs: slowTransferMsMax,
       }),
     ).body;

@@ -5,7 +5,7 @@ import { unwrap } from '../../lib/outcome.ts';
 import { countItems } from '../../lib/collections/range-list.ts';
 import type { JobSummary } from '../../protocol/contracts/ledger.ts';
 import type { JobOffer } from '../../protocol/contracts/shards.ts';
-import { queueClient } from '../../clients/queue.ts';
+import { queueContract } from '../../protocol/contracts/queue.ts';
 import { capacityOf } from './planner.ts';
 import { assumeWilling, workersOf } from './worker-census.ts';
 import { isRunning, type ShardsContext } from './shards-context.ts';
@@ -88,7 +88,7 @@ export class JobDemand {
         (1_000 * undecidedCount(job)) / job.ratePerSecond < worthShardingMs)
     )
       return false;
-    const { records } = unwrap(await queueClient.listRecords(context, { job: job.id })).body;
+    const { records } = unwrap(await context.ask(queueContract.listRecords, { job: job.id })).body;
     const claimsOf = (peer: PeerId) =>
       records.filter(({ owner }) => owner === peer).map(({ range }) => range);
     return (

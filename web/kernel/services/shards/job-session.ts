@@ -7,11 +7,9 @@ import { countItems, intersect, subtract, union } from '../../lib/collections/ra
 import { heartbeatTimeoutMs } from '../../limits.ts';
 import type { ReplyOf } from '../../protocol/contract.ts';
 import type { ShardStatus } from '../../protocol/contracts/ledger-shards.ts';
-import { ledgerClient } from '../../clients/ledger.ts';
-import type { ledgerContract, JobSummary } from '../../protocol/contracts/ledger.ts';
-import { schedulerClient } from '../../clients/scheduler.ts';
-import { shardsClient } from '../../clients/shards.ts';
-import { reportsMax, type Grant } from '../../protocol/contracts/shards.ts';
+import { ledgerContract, type JobSummary } from '../../protocol/contracts/ledger.ts';
+import { schedulerContract } from '../../protocol/contracts/scheduler.ts';
+import { shardsContract, reportsMax, type Grant } from '../../protocol/contracts/shards.ts';
 import type { Shard } from '../../protocol/jobs/shard.ts';
 import { assumeWilling, takeCensus, type WorkerCensus } from './worker-census.ts';
 import { ShardDeliverer, type CallHome } from './shard-delivery.ts';
@@ -46,7 +44,7 @@ const abandonAfterMs = 6 * 3_600_000;
 /** Unchanged shards are sent to all members again, and less often if there are many. */
 const confirmEveryMs = (shards: number) => Math.min(40 * shards, heartbeatTimeoutMs / 4);
 
-type LocalStatus = ReplyOf<typeof ledgerContract, 'shards', 'query'>;
+type LocalStatus = ReplyOf<typeof ledgerContract.listShards>;
 
 const decidedOf = ({ shard, pending }: ShardStatus) => subtract(shard.open, pending);
 
@@ -212,7 +210,7 @@ export class ShardSession {
     const { job, host } = this;
     const { context } = host;
     const before = await this.#status();
-    const tail = unwrap(await schedulerClient.getTail(context, { job })).body;
+    const tail = unwrap(await context.ask(schedulerContract.getTail, { job })).body;
     const { workers, identities, started } = this.#capacity;
     const held = (before?.shards ?? []).map(({ shard: { lease, open }, pending, voted }) => ({
       lease,
@@ -240,7 +238,7 @@ export class ShardSession {
     };
     const request = { heartbeat, clock: before?.clock ?? null };
     const reply = await this.#callHome((peer) =>
-      shardsClient.sendHeartbeat(context, request, {
+      context.ask(shardsContract.sendHeartbeat, request, {
         peer,
         timeoutMs: remoteTimeoutMs,
       }),
@@ -256,11 +254,11 @@ export class ShardSession {
     if (before === undefined && grant.shards.length === 0) return false;
     if (manifest !== null) {
       this.#censusAt = this.#now + censusEveryMs / 2;
-      const stored = await ledgerClient.storeJob(context, manifest);
+      const stored = await context.ask(ledgerContract.storeJob, manifest);
       if (!stored.ok || stored.value.body.job !== job) this.#backOff();
     }
     if (settings.length > 0)
-      unwrap(await ledgerClient.storeEvents(context, { job, events: settings }));
+      unwrap(await context.ask(ledgerContract.storeEvents, { job, events: settings }));
     const fresh = grant.shards.filter(
       ({ lease }) => !shards.some((report) => report.lease === lease),
     );
@@ -368,7 +366,7 @@ export class ShardSession {
   readonly #callHome: CallHome = (request) => callHome(this.host, this.job, this.#homes, request);
 
   async #status(): Promise<LocalStatus | undefined> {
-    const reply = await ledgerClient.listShards(this.host.context, { job: this.job });
+    const reply = await this.host.context.ask(ledgerContract.listShards, { job: this.job });
     return !reply.ok && reply.fault.code === 'not-found' ? undefined : unwrap(reply).body;
   }
 
@@ -376,7 +374,7 @@ export class ShardSession {
     if (shards.length === 0) return;
     const homes = this.#grant?.homes ?? (await this.#status())?.homes ?? this.#homes;
     unwrap(
-      await ledgerClient.updateShards(this.host.context, {
+      await this.host.context.ask(ledgerContract.updateShards, {
         job: this.job,
         homes,
         shards,

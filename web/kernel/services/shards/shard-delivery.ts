@@ -3,9 +3,9 @@ import type { JobId, PeerId } from '../../lib/ids.ts';
 import { unwrap, type Outcome } from '../../lib/outcome.ts';
 import { hull, union, type RangeList } from '../../lib/collections/range-list.ts';
 import { expiryGraceMs, slowTransferMsMax } from '../../limits.ts';
-import { blocksClient } from '../../clients/blocks.ts';
-import { ledgerClient } from '../../clients/ledger.ts';
-import { shardsClient } from '../../clients/shards.ts';
+import { blocksContract } from '../../protocol/contracts/blocks.ts';
+import { ledgerContract } from '../../protocol/contracts/ledger.ts';
+import { shardsContract } from '../../protocol/contracts/shards.ts';
 import type { JobManifest } from '../../protocol/jobs/job-manifest.ts';
 import { shardRangesMax, type Delivery, type Shard } from '../../protocol/jobs/shard.ts';
 import { jobTagOf } from '../../protocol/objects/retention-record.ts';
@@ -39,8 +39,8 @@ export class ShardDeliverer {
   async deliver(shard: Shard): Promise<RangeList> {
     const { delivery, settled } = (this.#prepared ??= await this.#pack(shard));
     const send = (peer: PeerId) =>
-      shardsClient.deliver(
-        this.bus,
+      this.bus.ask(
+        shardsContract.deliver,
         { job: this.job, delivery: delivery! },
         { peer, timeoutMs: slowTransferMsMax },
       );
@@ -55,7 +55,7 @@ export class ShardDeliverer {
 
   async #pack({ lease, batch, round }: Shard): Promise<PreparedDelivery> {
     const { bus, job, manifest } = this;
-    const { body, buffers } = unwrap(await ledgerClient.exportBundle(bus, { job, lease }));
+    const { body, buffers } = unwrap(await bus.ask(ledgerContract.exportBundle, { job, lease }));
     const objects = [...new Set(body.spans.flatMap(({ results }) => results))];
     const settled = union(body.spans.map(({ range }) => range));
     const request = {
@@ -67,7 +67,7 @@ export class ShardDeliverer {
       job: jobTagOf(manifest, settled.length > 0 ? hull(settled) : undefined),
     };
     const { id, missing } = unwrap(
-      await blocksClient.createBundle(bus, request, {
+      await bus.ask(blocksContract.createBundle, request, {
         buffers,
         timeoutMs: slowTransferMsMax,
       }),

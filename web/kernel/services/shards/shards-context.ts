@@ -3,8 +3,7 @@ import type { GroupCaller } from '../../group-caller.ts';
 import type { JobId, PeerId } from '../../lib/ids.ts';
 import { FaultError, unwrap } from '../../lib/outcome.ts';
 import type { GroupsView } from '../../protocol/contracts/groups.ts';
-import { ledgerClient } from '../../clients/ledger.ts';
-import type { JobSummary } from '../../protocol/contracts/ledger.ts';
+import { ledgerContract, type JobSummary } from '../../protocol/contracts/ledger.ts';
 import type { Member } from '../../protocol/contracts/membership.ts';
 import type { shardsContract } from '../../protocol/contracts/shards.ts';
 import type { ServiceContext } from '../../service.ts';
@@ -30,7 +29,7 @@ export const mayServe = ({ context }: ShardsContext, { manifest }: JobSummary): 
 
 /** The coordinator of a job. @throws FaultError */
 export async function leaderOf({ context }: ShardsContext, job: JobId): Promise<PeerId> {
-  return unwrap(await ledgerClient.getCoordinator(context, { job })).body.peer;
+  return unwrap(await context.ask(ledgerContract.getCoordinator, { job })).body.peer;
 }
 
 /** For periodic work: after a fault the next tick tries again. */

@@ -2,11 +2,9 @@
 // groups need workers, and chooses among their jobs.
 import type { GroupId, IdentityId, JobId } from '../../lib/ids.ts';
 import { unwrap } from '../../lib/outcome.ts';
-import { ledgerClient } from '../../clients/ledger.ts';
-import { shardsClient } from '../../clients/shards.ts';
-import type { JobOffer } from '../../protocol/contracts/shards.ts';
-import { trackerClient } from '../../clients/tracker.ts';
-import type { GroupDemand } from '../../protocol/contracts/tracker.ts';
+import { ledgerContract } from '../../protocol/contracts/ledger.ts';
+import { shardsContract, type JobOffer } from '../../protocol/contracts/shards.ts';
+import { trackerContract, type GroupDemand } from '../../protocol/contracts/tracker.ts';
 import { assumeWilling } from './worker-census.ts';
 import { isRunning, remoteTimeoutMs, type ShardsContext } from './shards-context.ts';
 import type { JobDemand } from './job-demand.ts';
@@ -96,7 +94,7 @@ export class ShardAgent {
 
   async #isElected(): Promise<boolean> {
     const { context } = this.host;
-    const { peer } = unwrap(await ledgerClient.getAgent(context)).body;
+    const { peer } = unwrap(await context.ask(ledgerContract.getAgent, {})).body;
     return peer === context.self.peer;
   }
 
@@ -139,7 +137,7 @@ export class ShardAgent {
     if (clock.now() < source.dueAt) return;
     source.dueAt = Infinity;
     const reply = await caller.call(group, (peer) =>
-      shardsClient.listOffers(context, {}, { peer, timeoutMs: remoteTimeoutMs }),
+      context.ask(shardsContract.listOffers, {}, { peer, timeoutMs: remoteTimeoutMs }),
     );
     source.offers = reply.ok ? reply.value.body.offers : [];
     // The member that replied may lag a moment behind its coordinator, or hide its group's jobs.
@@ -150,7 +148,7 @@ export class ShardAgent {
 
   async #subscribe(subscribed: boolean): Promise<void> {
     if (subscribed === this.#isSubscribed) return;
-    if ((await trackerClient.subscribeToDemand(this.host.context, { subscribed })).ok)
+    if ((await this.host.context.ask(trackerContract.subscribeToDemand, { subscribed })).ok)
       this.#isSubscribed = subscribed;
   }
 
@@ -162,12 +160,12 @@ export class ShardAgent {
     this.#remindAt = clock.now() + unconfirmedMs * random.fraction();
     for (const [job, summary] of jobs) {
       if ((summary.sharding?.here ?? 0) === 0) continue;
-      const { shards, homes } = unwrap(await ledgerClient.listShards(context, { job })).body;
+      const { shards, homes } = unwrap(await context.ask(ledgerContract.listShards, { job })).body;
       const unconfirmed = shards
         .filter(({ silentMs }) => silentMs > unconfirmedMs)
         .map(({ shard }) => shard);
       if (unconfirmed.length > 0)
-        await ledgerClient.updateShards(context, { job, homes, shards: unconfirmed });
+        await context.ask(ledgerContract.updateShards, { job, homes, shards: unconfirmed });
     }
   }
 

@@ -18,7 +18,7 @@ async function startedItems(runs: Run[], claimed: Range[] = runs.map(({ range })
     standings: { runs, excludedBy: '' },
     records: { records: claimed.map((range) => ({ range, state: 'claimed' })) },
   };
-  const ask = async (_: unknown, resource: keyof typeof replies) =>
+  const ask = async ({ resource }: { resource: keyof typeof replies }) =>
     success({ body: replies[resource] });
   return (await takeCensus({ ask } as unknown as Bus, jobId('a'.repeat(64)), [donor])).started;
 }

@@ -2,11 +2,11 @@
 import { intersect, union } from '../../lib/collections/range-list.ts';
 import type { JobId } from '../../lib/ids.ts';
 import type { Member } from '../../protocol/contracts/membership.ts';
-import { schedulerClient } from '../../clients/scheduler.ts';
+import { schedulerContract } from '../../protocol/contracts/scheduler.ts';
 import type { ExclusionCode } from '../../protocol/donors/job-exclusions.ts';
 import type { Range } from '../../protocol/schemas.ts';
 import type { Bus } from '../../service.ts';
-import { queueClient } from '../../clients/queue.ts';
+import { queueContract } from '../../protocol/contracts/queue.ts';
 
 const timeoutMs = 1_500;
 const willingCodes: readonly string[] = [
@@ -54,8 +54,8 @@ export async function takeCensus(
   const requests = members
     .filter((member) => workersOf(member) > 0)
     .map(async (member) => {
-      const reply = await schedulerClient.getMemberStatus(
-        bus,
+      const reply = await bus.ask(
+        schedulerContract.getMemberStatus,
         { job },
         { peer: member.peer, timeoutMs },
       );
@@ -76,7 +76,7 @@ export async function takeCensus(
     runs.filter(({ phase }) => phase === 'waiting').map(({ range }) => range[0]),
   );
   const running = runs.filter(({ phase }) => phase !== 'waiting').map(({ range }) => range);
-  const queue = await queueClient.listRecords(bus, { job });
+  const queue = await bus.ask(queueContract.listRecords, { job });
   const records = queue.ok ? queue.value.body.records : [];
   const claimed = records
     .filter(({ state, run }) => state === 'claimed' && run !== 'paused')

@@ -1,11 +1,10 @@
 // The storage service lends this tab's store to users, as a device. Unlike an object, a value can
 // be replaced, has no copies, and is served only to the identity that stored it.
-import { blocksClient } from '../../clients/blocks.ts';
-import { resourcesClient } from '../../clients/resources.ts';
+import { blocksContract } from '../../protocol/contracts/blocks.ts';
 import { FaultError, ignoreFault, unwrap } from '../../lib/outcome.ts';
 import { jobLifeMsDefault, storedValuesBytesMax, storedValuesShare } from '../../limits.ts';
 import { abuseContract } from '../../protocol/contracts/abuse.ts';
-import type { ResourceState } from '../../protocol/contracts/resources.ts';
+import { resourcesContract, type ResourceState } from '../../protocol/contracts/resources.ts';
 import { storageContract } from '../../protocol/contracts/storage.ts';
 import { retentionOf } from '../../protocol/objects/retention.ts';
 import { Denied, nothingDenied } from '../../protocol/operator/deny-list.ts';
@@ -35,7 +34,7 @@ export const storageService: ServiceFactory<typeof storageContract> = (context) 
   async function reserve(moreBytes = 0): Promise<boolean> {
     const usedBytes = chargeOf(store.entries());
     const request = { holder: 'storage', usedBytes, wantedBytes: usedBytes + moreBytes };
-    const reply = await blocksClient.reserveQuota(context, request);
+    const reply = await context.ask(blocksContract.reserveQuota, request);
     if (usedBytes > 0) sweeper.start(sweepEveryMs);
     return unwrap(reply).body.grantedBytes >= request.wantedBytes;
   }
@@ -81,7 +80,7 @@ export const storageService: ServiceFactory<typeof storageContract> = (context) 
     // The expiry is rounded up to a whole hour, because a finer date would reveal the clock.
     const expiresAt = Math.ceil((platform.clock.wall() + jobLifeMsDefault) / hourMs) * hourMs;
     const entry = { ...addressOf(call), bytes: value.length, expiresAt };
-    const resources = unwrap(await resourcesClient.getState(context)).body;
+    const resources = unwrap(await context.ask(resourcesContract.getState, {})).body;
     checkConsent(call, resources);
     try {
       await makeRoom(entry, resources);
@@ -95,30 +94,28 @@ export const storageService: ServiceFactory<typeof storageContract> = (context) 
   return {
     contract: storageContract,
     handlers: {
-      values: {
-        get: async (_, call) => {
-          const value = await inTurn(() => store.read(addressOf(call)));
-          if (value === undefined)
-            throw new FaultError('not-found', 'You have no value with this key on this peer.');
-          return new WithBuffers({}, [value]);
-        },
-        query: async (_, { identity, path }) => {
-          const prefix = path.map((segment) => `${segment}/`).join('');
-          return (await inTurn(() => store.entriesOf(identity)))
-            .filter(({ key }) => `${key}/`.startsWith(prefix))
-            .toSorted((a, b) => (a.key < b.key ? -1 : 1))
-            .map(withoutOwner);
-        },
-        replace: (_, call) => inTurn(() => replace(call)),
-        delete: (_, call) =>
-          inTurn(async () => {
-            const entry = store.entryAt(addressOf(call));
-            if (entry === undefined) return false;
-            await store.delete([entry]);
-            await reserve();
-            return true;
-          }),
+      getValue: async (_, call) => {
+        const value = await inTurn(() => store.read(addressOf(call)));
+        if (value === undefined)
+          throw new FaultError('not-found', 'You have no value with this key on this peer.');
+        return new WithBuffers({}, [value]);
       },
+      listValues: async (_, { identity, path }) => {
+        const prefix = path.map((segment) => `${segment}/`).join('');
+        return (await inTurn(() => store.entriesOf(identity)))
+          .filter(({ key }) => `${key}/`.startsWith(prefix))
+          .toSorted((a, b) => (a.key < b.key ? -1 : 1))
+          .map(withoutOwner);
+      },
+      setValue: (_, call) => inTurn(() => replace(call)),
+      deleteValue: (_, call) =>
+        inTurn(async () => {
+          const entry = store.entryAt(addressOf(call));
+          if (entry === undefined) return false;
+          await store.delete([entry]);
+          await reserve();
+          return true;
+        }),
     },
     start() {
       context.watch(abuseContract, 'denied', ({ entries }) => (denied = new Denied(entries)));

@@ -128,73 +128,53 @@ export const trackerService: ServiceFactory<typeof trackerContract> = (context) 
   return {
     contract: trackerContract,
     handlers: {
-      keys: {
-        replace: (request) => {
-          keys.replace(request.owner, request.keys, request.shared);
-          syncSoon();
-          return {};
-        },
+      announceKeys: (request) => {
+        keys.replace(request.owner, request.keys, request.shared);
+        syncSoon();
+        return {};
       },
-      groups: {
-        lookup: ({ key }) => finder.groupsWith(key),
+      findGroups: ({ key }) => finder.groupsWith(key),
+      getContacts: ({ group }) => finder.contactsIn(group),
+      setDemand: (request) => {
+        demand =
+          request.jobs.length === 0 ? null : hash(`demand ${request.jobs.toSorted().join()}`);
+        syncSoon();
+        return {};
       },
-      contacts: {
-        get: ({ group }) => finder.contactsIn(group),
+      subscribeToDemand: (request) => {
+        if (subscribed === request.subscribed) return {};
+        subscribed = request.subscribed;
+        client.send({ type: 'subscribe', subscribed });
+        return {};
       },
-      demand: {
-        replace: (request) => {
-          demand =
-            request.jobs.length === 0 ? null : hash(`demand ${request.jobs.toSorted().join()}`);
-          syncSoon();
-          return {};
-        },
-        update: (request) => {
-          if (subscribed === request.subscribed) return {};
-          subscribed = request.subscribed;
-          client.send({ type: 'subscribe', subscribed });
-          return {};
-        },
+      setWakeKeys: (request) => {
+        dormantKeys = request;
+        syncSoon();
+        return {};
       },
-      dormant: {
-        replace: (request) => {
-          dormantKeys = request;
-          syncSoon();
-          return {};
-        },
-        lookup: async (request) => {
-          const { woken = [] } = await client.query({ kind: 'wake', keys: request.keys.map(hash) });
-          return { woken };
-        },
+      wakeTabs: async (request) => {
+        const { woken = [] } = await client.query({ kind: 'wake', keys: request.keys.map(hash) });
+        return { woken };
       },
-      census: {
-        get: async () => ({ census: (await client.query({ kind: 'census' })).census ?? null }),
+      getCensus: async () => ({ census: (await client.query({ kind: 'census' })).census ?? null }),
+      getTotals: async () => ({ totals: (await client.query({ kind: 'totals' })).totals ?? null }),
+      getListing: async (request) => ({
+        listing: (await client.query({ kind: 'listing', ...request })).listing ?? null,
+      }),
+      sendReport: (change) => {
+        client.send({ type: 'announce', change });
+        return {};
       },
-      totals: {
-        get: async () => ({ totals: (await client.query({ kind: 'totals' })).totals ?? null }),
+      setRunningJobs: (request) => {
+        jobs = request.jobs;
+        reportStatsSoon();
+        return {};
       },
-      listing: {
-        query: async (request) => ({
-          listing: (await client.query({ kind: 'listing', ...request })).listing ?? null,
-        }),
-        update: (change) => {
-          client.send({ type: 'announce', change });
-          return {};
-        },
-      },
-      jobs: {
-        replace: (request) => {
-          jobs = request.jobs;
-          reportStatsSoon();
-          return {};
-        },
-      },
-      status: {
-        get: () => ({
-          group: self.group(),
-          members: [...members],
-          jobs: jobs.slice(0, statusJobsMax),
-        }),
-      },
+      getGroupStatus: () => ({
+        group: self.group(),
+        members: [...members],
+        jobs: jobs.slice(0, statusJobsMax),
+      }),
     },
 
     start() {

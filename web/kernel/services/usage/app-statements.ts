@@ -1,8 +1,7 @@
 // Polls the usage counters of apps, saves them as statements, and samples them for anomalies.
 import { evictOldest } from '../../lib/collections/evict-oldest.ts';
 import { roundUsed } from '../../lib/usage/resource-usage.ts';
-import { appsClient } from '../../clients/apps.ts';
-import type { AppView } from '../../protocol/contracts/apps.ts';
+import { appsContract, type AppView } from '../../protocol/contracts/apps.ts';
 import { measures } from '../../protocol/contracts/usage.ts';
 import type { UsageLine } from '../../protocol/usage-schemas.ts';
 import type { ScopedBus } from '../../service.ts';
@@ -70,7 +69,7 @@ export class AppStatements {
   /** Polls the counters for the anomaly detector, and returns them; undefined without a response. */
   async sample({ id, history, problem }: AppView): Promise<UsageLine[] | undefined> {
     if (history.members.length === 0 || problem !== '') return undefined;
-    const reply = await appsClient.getUsage(this.bus, { app: id }, { timeoutMs: pollMsMax });
+    const reply = await this.bus.ask(appsContract.getUsage, { app: id }, { timeoutMs: pollMsMax });
     if (!reply.ok) return undefined;
     const { lines } = reply.value.body;
     const samples = await this.samplesOf(id);

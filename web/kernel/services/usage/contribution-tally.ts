@@ -8,7 +8,7 @@ import { partItemCount } from './compute-statement.ts';
 
 const authorsMax = 10_000;
 
-export type BundleContents = ReplyOf<typeof ledgerContract, 'deliveries', 'get'>;
+export type BundleContents = ReplyOf<typeof ledgerContract.readDelivery>;
 
 export interface ContributionTally extends Contributions {
   readonly teamContributions: Omit<TeamContribution, 'job'>[];

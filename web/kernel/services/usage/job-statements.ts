@@ -7,10 +7,8 @@ import type { IdentityId, JobId } from '../../lib/ids.ts';
 import { hasEnded } from '../../lib/jobs/terminal-states.ts';
 import { FaultError, ignoreFault, unwrap } from '../../lib/outcome.ts';
 import { recentJobsMax } from '../../limits.ts';
-import { ledgerClient } from '../../clients/ledger.ts';
-import { membershipClient } from '../../clients/membership.ts';
-import { storesForOthers } from '../../protocol/contracts/membership.ts';
-import type { JobSummary } from '../../protocol/contracts/ledger.ts';
+import { membershipContract, storesForOthers } from '../../protocol/contracts/membership.ts';
+import { ledgerContract, type JobSummary } from '../../protocol/contracts/ledger.ts';
 import type { Statement, usageContract } from '../../protocol/contracts/usage.ts';
 import { Reconciler } from '../../runtime/reconciler.ts';
 import { Semaphore } from '../../runtime/semaphore.ts';
@@ -100,7 +98,7 @@ export class JobStatements {
   async settle(id: JobId | undefined, waitMs: number): Promise<void> {
     const { context } = this;
     const until = context.scope.now() + waitMs;
-    const { jobs } = unwrap(await ledgerClient.listJobs(context, { job: id })).body;
+    const { jobs } = unwrap(await context.ask(ledgerContract.listJobs, { job: id })).body;
     const own = jobs.filter((job) => (id === undefined ? this.#attends(job) : this.#isOwn(job)));
     await forEachConcurrently(own, concurrentJobsMax, (job) =>
       this.#saveInFull(job, until).catch(ignoreRemoved),
@@ -209,7 +207,7 @@ export class JobStatements {
   async completeJobs(filter: (job: JobSummary) => boolean): Promise<JobSummary[]> {
     const partial = (await this.#allJobs()).filter((job) => job.partial && filter(job));
     await this.#lookUpAll(partial, ({ id }) =>
-      ledgerClient.findJob(this.context, { job: id }, { timeoutMs: fetchMsMax }),
+      this.context.ask(ledgerContract.findJob, { job: id }, { timeoutMs: fetchMsMax }),
     );
     return (await this.#allJobs()).filter(filter);
   }
@@ -305,7 +303,7 @@ export class JobStatements {
     if (isSettled()) return true;
     await this.#pull(job);
     const isParty = this.#isOwn(job) || saved()?.lines.some(({ giver }) => giver === self.identity);
-    const view = await membershipClient.getView(this.context);
+    const view = await this.context.ask(membershipContract.getView, {});
     const keepsJob =
       !job.away && view.ok && view.value.body.members.slice(0, 1).some(storesForOthers);
     if (!isSettled() && (isParty || keepsJob || platform.profileRole === 'store'))
@@ -314,6 +312,6 @@ export class JobStatements {
   }
 
   async #allJobs(): Promise<JobSummary[]> {
-    return unwrap(await ledgerClient.listJobs(this.context)).body.jobs;
+    return unwrap(await this.context.ask(ledgerContract.listJobs, {})).body.jobs;
   }
 }

@@ -3,8 +3,8 @@ import { convictedBy } from '../../lib/verification/liar-evidence.ts';
 import type { IdentityId, JobId } from '../../lib/ids.ts';
 import { unwrap } from '../../lib/outcome.ts';
 import type { Platform } from '../../platform.ts';
-import { ledgerClient } from '../../clients/ledger.ts';
 import {
+  ledgerContract,
   partsPerReplyMax,
   type ComputedPart,
   type DecidedSpan,
@@ -99,9 +99,9 @@ export class JobUsage {
   async contributions(until: number): Promise<Contributions & { unread: number }> {
     const { bus, job } = this;
     const { value, unread } = await this.shards.tally(until);
-    const { contributors } = unwrap(await ledgerClient.getFold(bus, { job })).body;
+    const { contributors } = unwrap(await bus.ask(ledgerContract.getFold, { job })).body;
     const { donors, evidence, findings } = unwrap(
-      await ledgerClient.listReputations(bus, { job }),
+      await bus.ask(ledgerContract.listReputations, { job }),
     ).body;
     const convicted = donors
       .filter((person) => person.convicted)
@@ -179,7 +179,7 @@ export class JobUsage {
         max: partsPerReplyMax,
         view: 'root' as const,
       };
-      const page = unwrap(await ledgerClient.listDecided(this.bus, request)).body.spans;
+      const page = unwrap(await this.bus.ask(ledgerContract.listDecided, request)).body.spans;
       spans.push(...page);
       if (page.length < partsPerReplyMax) break;
       await this.#yieldToEventLoop();
@@ -194,7 +194,7 @@ export class JobUsage {
     for (;;) {
       const from = this.#next;
       const { parts, next } = unwrap(
-        await ledgerClient.listComputedParts(this.bus, { job: this.job, from }),
+        await this.bus.ask(ledgerContract.listComputedParts, { job: this.job, from }),
       ).body;
       // Another call has read this page meanwhile.
       if (from !== this.#next) continue;

@@ -50,7 +50,7 @@ test('drops receipts that are forged or belong to another job', async () => {
   };
   const buffers = [encodeResultBlob(blob, [], receipts)];
   const { id } = unwrap(
-    await clock.finish(bus.ask(blocksContract, 'objects', 'insert', request, { buffers })),
+    await clock.finish(bus.ask(blocksContract.putObject, request, { buffers })),
   ).body;
   const { measurements: readings } = new MeasurementReader(bus, { clock, signer }, job);
   await clock.finish(readings.fetch([id], clock.now() + 5_000));

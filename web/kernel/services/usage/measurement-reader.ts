@@ -5,7 +5,7 @@ import { filesInBlob, receiptsInBlob } from '../../formats/result-blob-codec.ts'
 import { addUsed, roundUsed } from '../../lib/usage/resource-usage.ts';
 import type { Platform } from '../../platform.ts';
 import { checkpointStatement } from '../../protocol/checkpoints/checkpoint.ts';
-import { blocksClient } from '../../clients/blocks.ts';
+import { blocksContract } from '../../protocol/contracts/blocks.ts';
 import type { ComputedPart } from '../../protocol/contracts/ledger.ts';
 import { hasCheckpoints, type JobManifest } from '../../protocol/jobs/job-manifest.ts';
 import type { UsageLine } from '../../protocol/usage-schemas.ts';
@@ -41,11 +41,11 @@ export class MeasurementReader {
     unmetered: readonly ComputedPart[] = [],
   ) {
     const firstSegmentOf = async (object: ObjectId) => {
-      const reply = await blocksClient.readSegment(bus, { object, segment: 0 });
+      const reply = await bus.ask(blocksContract.readSegment, { object, segment: 0 });
       return reply.ok ? reply.value.buffers[reply.value.body.data] : undefined;
     };
     this.measurements = new ResultObjectCache(clock, async (id) => {
-      const reply = await blocksClient.getManifest(bus, { id });
+      const reply = await bus.ask(blocksContract.getManifest, { id });
       if (!reply.ok) return undefined;
       const { manifest } = reply.value.body;
       const { by } = manifest;

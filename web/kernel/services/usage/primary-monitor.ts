@@ -1,7 +1,6 @@
 // Watches the apps that this tab leads, and gives one up when its calls have become slow here. The
 // primary does this itself, because the owner may be away.
-import { appsClient } from '../../clients/apps.ts';
-import type { AppView } from '../../protocol/contracts/apps.ts';
+import { appsContract, type AppView } from '../../protocol/contracts/apps.ts';
 import { Timer } from '../../runtime/timer.ts';
 import type { ScopedBus } from '../../service.ts';
 import { slowFactor } from './anomalies/anomaly-detector.ts';
@@ -50,6 +49,6 @@ export class PrimaryMonitor {
           donor === identity &&
           range[1] === samples.calls,
       );
-    if (isSlow) await appsClient.stepDown(this.bus, { app: app.id });
+    if (isSlow) await this.bus.ask(appsContract.stepDown, { app: app.id });
   }
 }

@@ -3,9 +3,7 @@
 import { jobId, type JobId } from '../../lib/ids.ts';
 import { ignoreFault, unwrap } from '../../lib/outcome.ts';
 import { loadHistory } from '../../load-history.ts';
-import { appsClient } from '../../clients/apps.ts';
 import { appsContract, type AppView } from '../../protocol/contracts/apps.ts';
-import { ledgerClient } from '../../clients/ledger.ts';
 import { ledgerContract } from '../../protocol/contracts/ledger.ts';
 import { membershipContract } from '../../protocol/contracts/membership.ts';
 import { usageContract } from '../../protocol/contracts/usage.ts';
@@ -63,89 +61,83 @@ export const usageService: ServiceFactory<typeof usageContract> = (
   return {
     contract: usageContract,
     handlers: {
-      statements: {
-        query: async ({ of, party, submitter, siteStores = [] }) => {
-          const isRequested = ({ id }: { id: string }) => of === undefined || id === of;
-          const selection = of === undefined ? { submitter } : { job: jobId(of) };
-          const isApp = of !== undefined && apps.some(isRequested);
-          const [isPulled] = await Promise.all([
-            isApp || exchange.pull(selection, pullMsMax, { siteStores }),
-            isApp || loadHistory(context, selection),
-          ]);
-          const jobs = await jobStatements.refresh(
-            (job) =>
-              isRequested(job) &&
-              (selection.submitter ?? job.manifest.submitter) === job.manifest.submitter,
-            party,
+      listStatements: async ({ of, party, submitter, siteStores = [] }) => {
+        const isRequested = ({ id }: { id: string }) => of === undefined || id === of;
+        const selection = of === undefined ? { submitter } : { job: jobId(of) };
+        const isApp = of !== undefined && apps.some(isRequested);
+        const [isPulled] = await Promise.all([
+          isApp || exchange.pull(selection, pullMsMax, { siteStores }),
+          isApp || loadHistory(context, selection),
+        ]);
+        const jobs = await jobStatements.refresh(
+          (job) =>
+            isRequested(job) &&
+            (selection.submitter ?? job.manifest.submitter) === job.manifest.submitter,
+          party,
+        );
+        const store = await openStore();
+        // It may be an app that this tab does not know yet. Requesting its usage registers it.
+        if (
+          of !== undefined &&
+          store.get(of)?.statement.submitter === undefined &&
+          !apps.some(isRequested)
+        )
+          await context.ask(appsContract.getUsage, { app: of });
+        await Promise.all(apps.filter(isRequested).map(refreshApp));
+        const inLedger = new Set<string>(jobs.map(({ id }) => id));
+        const statements = store
+          .list()
+          .map(({ entry }) => entry.statement)
+          .filter(isRequested)
+          .map((statement) =>
+            inLedger.has(statement.id) ? statement : reports.continued(statement, self.identity),
           );
-          const store = await openStore();
-          // It may be an app that this tab does not know yet. Requesting its usage registers it.
-          if (
-            of !== undefined &&
-            store.get(of)?.statement.submitter === undefined &&
-            !apps.some(isRequested)
-          )
-            await appsClient.getUsage(context, { app: of });
-          await Promise.all(apps.filter(isRequested).map(refreshApp));
-          const inLedger = new Set<string>(jobs.map(({ id }) => id));
-          const statements = store
-            .list()
-            .map(({ entry }) => entry.statement)
-            .filter(isRequested)
-            .map((statement) =>
-              inLedger.has(statement.id) ? statement : reports.continued(statement, self.identity),
-            );
-          return { statements, more: !isPulled };
-        },
-        update: async ({ job, mayWait }) => {
-          await jobStatements.signBundles(job, mayWait);
-          return {};
-        },
-        submit: async ({ job, waitMs }) => {
-          await jobStatements.settle(job, waitMs);
-          return {};
-        },
+        return { statements, more: !isPulled };
       },
-      gossip: exchange.gossip.handlers,
-      records: exchange.handlers,
-      files: { query: ({ job }) => usageOf(job).files(jobStatements.deadline()) },
-      contributions: { get: ({ job, waitMs }) => usageOf(job).contributions(scope.now() + waitMs) },
-      teams: {
-        query: async () => {
-          await loadHistory(context, {});
-          const jobs = await jobStatements.completeJobs(
-            ({ partial, sharding }) => partial === true || sharding !== undefined,
+      signBundles: async ({ job, mayWait }) => {
+        await jobStatements.signBundles(job, mayWait);
+        return {};
+      },
+      settleJob: async ({ job, waitMs }) => {
+        await jobStatements.settle(job, waitMs);
+        return {};
+      },
+      ...exchange.gossip.handlers,
+      ...exchange.handlers,
+      listUsedFiles: ({ job }) => usageOf(job).files(jobStatements.deadline()),
+      getContributions: ({ job, waitMs }) => usageOf(job).contributions(scope.now() + waitMs),
+      listTeamContributions: async () => {
+        await loadHistory(context, {});
+        const jobs = await jobStatements.completeJobs(
+          ({ partial, sharding }) => partial === true || sharding !== undefined,
+        );
+        const until = jobStatements.deadline();
+        const contributions = [
+          unwrap(await context.ask(ledgerContract.listTeamContributions, {})).body.contributions,
+        ];
+        // With more jobs than stay in memory, each call would read their bundles again.
+        for (const { id: job } of jobs.slice(0, jobsInMemoryMax))
+          contributions.push(
+            (await usageOf(job).shards.tally(until)).value.teamContributions.map(
+              (contribution) => ({
+                job,
+                ...contribution,
+              }),
+            ),
           );
-          const until = jobStatements.deadline();
-          const contributions = [
-            unwrap(await ledgerClient.listTeamContributions(context)).body.contributions,
-          ];
-          // With more jobs than stay in memory, each call would read their bundles again.
-          for (const { id: job } of jobs.slice(0, jobsInMemoryMax))
-            contributions.push(
-              (await usageOf(job).shards.tally(until)).value.teamContributions.map(
-                (contribution) => ({
-                  job,
-                  ...contribution,
-                }),
-              ),
-            );
-          return { contributions: contributions.flat() };
-        },
+        return { contributions: contributions.flat() };
       },
-      findings: {
-        query: async ({ job, runs }) => ({
-          findings: await usageOf(job).findings(jobStatements.deadline(), runs),
-        }),
-        get: async ({ app }) => {
-          if (!apps.some(({ id }) => id === app))
-            unwrap(await appsClient.getUsage(context, { app }));
-          const view = apps.find(({ id }) => id === app);
-          if (view !== undefined) await refreshApp(view);
-          return {
-            findings: (await appStatements.samplesOf(app)).findings(view?.standing?.primary),
-          };
-        },
+      listJobFindings: async ({ job, runs }) => ({
+        findings: await usageOf(job).findings(jobStatements.deadline(), runs),
+      }),
+      listAppFindings: async ({ app }) => {
+        if (!apps.some(({ id }) => id === app))
+          unwrap(await context.ask(appsContract.getUsage, { app }));
+        const view = apps.find(({ id }) => id === app);
+        if (view !== undefined) await refreshApp(view);
+        return {
+          findings: (await appStatements.samplesOf(app)).findings(view?.standing?.primary),
+        };
       },
     },
     start: () => {

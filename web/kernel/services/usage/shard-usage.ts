@@ -7,8 +7,11 @@ import { unwrap } from '../../lib/outcome.ts';
 import { Semaphore } from '../../runtime/semaphore.ts';
 import { slowTransferMsMax } from '../../limits.ts';
 import type { Platform } from '../../platform.ts';
-import { ledgerClient } from '../../clients/ledger.ts';
-import type { ComputedPart, CountedDelivery } from '../../protocol/contracts/ledger.ts';
+import {
+  ledgerContract,
+  type ComputedPart,
+  type CountedDelivery,
+} from '../../protocol/contracts/ledger.ts';
 import type { ShardSum } from '../../protocol/contracts/usage.ts';
 import type { JobManifest } from '../../protocol/jobs/job-manifest.ts';
 import type { Bus } from '../../service.ts';
@@ -161,12 +164,13 @@ export class ShardUsage {
   }
 
   async #deliveries(): Promise<CountedDelivery[]> {
-    return unwrap(await ledgerClient.listDeliveries(this.bus, { job: this.job })).body.deliveries;
+    return unwrap(await this.bus.ask(ledgerContract.listDeliveries, { job: this.job })).body
+      .deliveries;
   }
 
   async #open({ event, ranges }: CountedDelivery): Promise<BundleContents | undefined> {
-    const reply = await ledgerClient.readDelivery(
-      this.bus,
+    const reply = await this.bus.ask(
+      ledgerContract.readDelivery,
       { job: this.job, event, ranges },
       { timeoutMs: slowTransferMsMax },
     );

@@ -6,8 +6,7 @@ import { decodeWire, encodeWire } from '../../lib/encoding/wire-codec.ts';
 import { jobId, type JobId } from '../../lib/ids.ts';
 import { FaultError, unwrap } from '../../lib/outcome.ts';
 import { statementRetentionMs } from '../../limits.ts';
-import { ledgerClient } from '../../clients/ledger.ts';
-import type { JobSummary } from '../../protocol/contracts/ledger.ts';
+import { ledgerContract, type JobSummary } from '../../protocol/contracts/ledger.ts';
 import {
   jobStatementSchema,
   type SignedStatement,
@@ -108,7 +107,7 @@ export class SignedStatements {
   }
 
   async #jobOf(job: JobId): Promise<JobSummary | undefined> {
-    const { jobs } = unwrap(await ledgerClient.listJobs(this.context, { job })).body;
+    const { jobs } = unwrap(await this.context.ask(ledgerContract.listJobs, { job })).body;
     return jobs[0] ?? this.#removed.get(job);
   }
 }

@@ -14,11 +14,10 @@ import { decodeWire, encodeWire } from '../../lib/encoding/wire-codec.ts';
 import { peerBelongsTo, type GroupId, type IdentityId, type PeerId } from '../../lib/ids.ts';
 import { FaultError, ignoreFault, unwrap } from '../../lib/outcome.ts';
 import { statementsMax } from '../../limits.ts';
-import { membershipClient } from '../../clients/membership.ts';
-import { trackerClient } from '../../clients/tracker.ts';
-import { usageClient } from '../../clients/usage.ts';
-import type { Member } from '../../protocol/contracts/membership.ts';
+import { trackerContract } from '../../protocol/contracts/tracker.ts';
+import { membershipContract, type Member } from '../../protocol/contracts/membership.ts';
 import {
+  usageContract,
   statementBytesMax,
   statementRecordSchema,
   statementsListedMax,
@@ -28,7 +27,6 @@ import {
   type SignedStatement,
   type ListedStatement,
   type StatementSelection,
-  type usageContract,
 } from '../../protocol/contracts/usage.ts';
 import { WithBuffers, type Handlers, type ServiceContext } from '../../service.ts';
 import { isSigned, type SignedStatements } from './signed-statements.ts';
@@ -76,8 +74,8 @@ export class StatementExchange {
     this.#groups = new GroupCaller(context);
   }
 
-  readonly handlers: Handlers<typeof usageContract>['records'] = {
-    query: async ({ job, submitter, after }) => {
+  readonly handlers: Pick<Handlers<typeof usageContract>, 'listRecords' | 'getRecords'> = {
+    listRecords: async ({ job, submitter, after }) => {
       const page = (await this.openStore())
         .list(after)
         .filter(
@@ -96,7 +94,7 @@ export class StatementExchange {
         next: page.at(-1)?.sequence ?? after,
       };
     },
-    get: async ({ records }) => {
+    getRecords: async ({ records }) => {
       const store = await this.openStore();
       const buffers: Uint8Array[] = [];
       let bytes = 0;
@@ -118,7 +116,7 @@ export class StatementExchange {
     const keys = [undefined, ...submitters]
       .slice(0, submittersAnnouncedMax)
       .map(statementsTrackerKey);
-    await trackerClient.announceKeys(this.context, { owner: 'usage', keys, shared: false });
+    await this.context.ask(trackerContract.announceKeys, { owner: 'usage', keys, shared: false });
   }
 
   async push(record: SignedStatement, home: GroupId): Promise<void> {
@@ -171,11 +169,13 @@ export class StatementExchange {
     };
     for (let listed = 0; listed < statementsMax; listed += statementsListedMax) {
       const request = { ...selection, after: this.#cursors.get(cursor) ?? 0 };
-      const page = unwrap(await usageClient.listRecords(context, request, { peer })).body;
+      const page = unwrap(await context.ask(usageContract.listRecords, request, { peer })).body;
       for (let rest = page.records.filter(isMissing); rest.length > 0;) {
         const records = rest.slice(0, statementsPerReplyMax);
         const options = { peer, timeoutMs: replyTimeoutMs };
-        const { buffers } = unwrap(await usageClient.getRecords(context, { records }, options));
+        const { buffers } = unwrap(
+          await context.ask(usageContract.getRecords, { records }, options),
+        );
         if (buffers.length === 0) return;
         await Promise.all(
           buffers.map((bytes) => this.#accept(bytes, peer, siteStores).catch(ignoreFault)),
@@ -216,7 +216,7 @@ export class StatementExchange {
     const [storeNodes, members, found] = await Promise.all([
       findStoreNodes(context),
       this.#members(),
-      trackerClient.findGroups(context, { key: statementsTrackerKey(submitter) }),
+      context.ask(trackerContract.findGroups, { key: statementsTrackerKey(submitter) }),
     ]);
     // The tracker lists announcers first.
     const far = (found.ok ? found.value.body.groups : []).flatMap(
@@ -228,12 +228,12 @@ export class StatementExchange {
   async #fewHolders(group: GroupId): Promise<PeerId[]> {
     if (group === this.context.self.group())
       return (await this.#members()).slice(0, concurrentPullsMax).map(({ peer }) => peer);
-    const found = await trackerClient.getContacts(this.context, { group });
+    const found = await this.context.ask(trackerContract.getContacts, { group });
     return found.ok ? found.value.body.contacts.slice(0, concurrentPullsMax) : [];
   }
 
   async #members(): Promise<Member[]> {
-    const view = await membershipClient.getView(this.context);
+    const view = await this.context.ask(membershipContract.getView, {});
     return (view.ok ? view.value.body.members : []).filter(
       ({ peer, status }) => peer !== this.context.self.peer && status === 'alive',
     );

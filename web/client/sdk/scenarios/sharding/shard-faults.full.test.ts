@@ -11,10 +11,10 @@ import { TestNetwork, tripled, tripleIn, type Tab } from '../../testing/test-net
 import type { Job } from '../../../api/types.ts';
 
 const homesOf = async ({ kernel }: Tab, { id }: Job) =>
-  unwrap(await kernel.bus.ask(ledgerContract, 'leases', 'query', { job: jobId(id) })).body.homes;
+  unwrap(await kernel.bus.ask(ledgerContract.listLeases, { job: jobId(id) })).body.homes;
 const rootSpans = async ({ kernel }: Tab, { id }: Job) =>
   unwrap(
-    await kernel.bus.ask(ledgerContract, 'decisions', 'query', {
+    await kernel.bus.ask(ledgerContract.listDecided, {
       job: jobId(id),
       from: 0,
       max: 10_000,
@@ -167,13 +167,11 @@ test('donors that remain when all copies of the root ledger are offline do not s
   const { bus } = net.inGroups(homes[0]!)[0]!.kernel;
   const { peer } = excerpt.kernel.self;
   const signed = unwrap(
-    await excerpt.kernel.bus.ask(ledgerContract, 'jobs', 'get', { job: jobId(job.id) }),
+    await excerpt.kernel.bus.ask(ledgerContract.fetchJob, { job: jobId(job.id) }),
   ).body;
   const before = net.runs;
   await net.settle(
-    bus
-      .ask(ledgerContract, 'jobs', 'insert', signed)
-      .then(() => catchUpJob(bus, jobId(job.id), peer)),
+    bus.ask(ledgerContract.storeJob, signed).then(() => catchUpJob(bus, jobId(job.id), peer)),
   );
   await net.clock.advance(30_000);
   expect(net.runs).toBe(before);
@@ -200,7 +198,7 @@ test('a forged delivery gives no value, and its items are computed again', async
   };
   unwrap(
     await net.settle(
-      net.tabs[1]!.kernel.bus.ask(ledgerContract, 'events', 'create', { job: jobId(job.id), body }),
+      net.tabs[1]!.kernel.bus.ask(ledgerContract.createEvent, { job: jobId(job.id), body }),
     ),
   );
   expect(await net.settle(job.values())).toEqual(tripled(200));

@@ -1,7 +1,6 @@
 // Statements, overviews and findings of a job whose donors' events are in bundles.
 import { expect, test } from 'vitest';
 import { soakTest } from '../../../../../e2e/harness/soak-test.ts';
-import { ledgerClient } from '../../../../kernel/clients/ledger.ts';
 import { unwrap } from '../../../../kernel/lib/outcome.ts';
 import { ledgerContract } from '../../../../kernel/protocol/contracts/ledger.ts';
 import { schedulerContract } from '../../../../kernel/protocol/contracts/scheduler.ts';
@@ -15,13 +14,13 @@ import { usageOf } from '../../status/usage.ts';
 const itemsIn = (rows: readonly { items: number }[]) =>
   rows.reduce((sum, { items }) => sum + items, 0);
 const summaryAt = async ({ kernel }: Tab) =>
-  unwrap(await kernel.bus.ask(ledgerContract, 'jobs', 'query', {})).body.jobs[0];
+  unwrap(await kernel.bus.ask(ledgerContract.listJobs, {})).body.jobs[0];
 
 test('donors in every group agree with the submitter, and each item counts once, even after a retry', async () => {
   const net = await TestNetwork.open('usage', { groups: 5, size: 2 });
   const [submitter, ...donors] = net.tabs as [Tab, ...Tab[]];
   for (const { kernel } of donors)
-    unwrap(await kernel.bus.ask(schedulerContract, 'team', 'replace', { mark: 'a'.repeat(32) }));
+    unwrap(await kernel.bus.ask(schedulerContract.setTeam, { mark: 'a'.repeat(32) }));
   const job = await net.map(120);
   await net.eventually(() => job.progress.running >= donors.length);
   const results = await net.settle(job.results());
@@ -53,8 +52,9 @@ test('donors in every group agree with the submitter, and each item counts once,
   }
   expect(
     itemsIn(
-      unwrap(await net.settle(donors.at(-1)!.kernel.bus.ask(usageContract, 'teams', 'query', {})))
-        .body.contributions,
+      unwrap(
+        await net.settle(donors.at(-1)!.kernel.bus.ask(usageContract.listTeamContributions, {})),
+      ).body.contributions,
     ),
   ).toBe(120);
 
@@ -136,7 +136,7 @@ soakTest('an ordinary donor is not blamed where only it and a fast one are on re
   await net.settle(job.release(elsewhere.map(({ index }) => [index, index + 1])));
   await net.clock.advance(240_000);
   const { bus } = (await net.join('viewer', false)).kernel;
-  await net.settle(ledgerClient.findJob(bus, { job: jobId(job.id) }));
+  await net.settle(bus.ask(ledgerContract.findJob, { job: jobId(job.id) }));
   const findings = await net.settle(jobFindings(bus, jobId(job.id), true));
   expect(findings.filter(({ than }) => than === 'elsewhere')).toEqual([]);
 });

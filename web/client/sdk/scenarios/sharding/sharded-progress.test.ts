@@ -65,10 +65,9 @@ test('the health of results counts their copies in other groups beside the submi
   await net.clock.advance(20_000);
   const { bus } = net.tabs[0]!.kernel;
   const query = { job: jobId(job.id), from: 0, max: 1, view: 'root' } as const;
-  const id = unwrap(await net.settle(bus.ask(ledgerContract, 'decisions', 'query', query))).body
-    .spans[0]!.result;
+  const id = unwrap(await net.settle(bus.ask(ledgerContract.listDecided, query))).body.spans[0]!
+    .result;
   const heldBy = async (remote: boolean) =>
-    unwrap(await net.settle(bus.ask(blocksContract, 'objects', 'lookup', { id, remote }))).body
-      .held;
+    unwrap(await net.settle(bus.ask(blocksContract.getHealth, { id, remote }))).body.held;
   expect([await heldBy(false), await heldBy(true)]).toEqual([1, 3]);
 });

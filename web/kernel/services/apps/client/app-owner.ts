@@ -15,11 +15,9 @@ import {
   type Revision,
 } from '../../../protocol/app-schemas.ts';
 import type { RequestOf } from '../../../protocol/contract.ts';
-import { appsClient } from '../../../clients/apps.ts';
-import type { appsContract, AppChange } from '../../../protocol/contracts/apps.ts';
-import { membershipClient } from '../../../clients/membership.ts';
-import type { Member } from '../../../protocol/contracts/membership.ts';
-import { trackerClient } from '../../../clients/tracker.ts';
+import { appsContract, type AppChange } from '../../../protocol/contracts/apps.ts';
+import { membershipContract, type Member } from '../../../protocol/contracts/membership.ts';
+import { trackerContract } from '../../../protocol/contracts/tracker.ts';
 import { keepRequestTimeoutMs } from '../keeper/keeper.ts';
 import {
   hasAppEnded,
@@ -72,11 +70,11 @@ export class AppOwner {
    */
   async restart(
     id: AppId,
-    { fromSnapshot, history }: Omit<RequestOf<typeof appsContract, 'apps', 'replace'>, 'app'>,
+    { fromSnapshot, history }: Omit<RequestOf<typeof appsContract.restartApp>, 'app'>,
   ): Promise<void> {
     const { context, registry } = this;
     const { clock } = context.platform;
-    await membershipClient.awaitContacts(context);
+    await context.ask(membershipContract.awaitContacts, {});
     const current = await this.#requireOwned(id);
     if (history !== undefined && history > current.signed.history.number)
       throw new FaultError(
@@ -154,8 +152,8 @@ export class AppOwner {
       const denied = change.code === undefined ? undefined : this.denialReason(updated);
       if (denied !== undefined) throw new FaultError('refused', denied);
       const send = (peer: PeerId) =>
-        appsClient.proposeRevision(
-          context,
+        context.ask(
+          appsContract.proposeRevision,
           { app: id, revision },
           { peer, timeoutMs: slowRequestMs },
         );
@@ -195,7 +193,7 @@ export class AppOwner {
 
   async #moveTo(id: AppId, to: PeerId): Promise<PeerId> {
     const send = (peer: PeerId) =>
-      appsClient.transferLeadership(this.context, { app: id, to }, { peer });
+      this.context.ask(appsContract.transferLeadership, { app: id, to }, { peer });
     await this.primaries.request(id, send, (reply) => reply.done, slowRequestMs);
     return to;
   }
@@ -203,8 +201,8 @@ export class AppOwner {
   /** Queries the primary first. The followers respond once they have reached the same index. */
   async replicaHashes(id: AppId): Promise<{ peer: PeerId; index: number; hash: string }[]> {
     const ask = async (peer: PeerId, from: number) => {
-      const reply = await appsClient.awaitReplica(
-        this.context,
+      const reply = await this.context.ask(
+        appsContract.awaitReplica,
         { app: id, from },
         { peer, timeoutMs: slowRequestMs / 4 },
       );
@@ -225,7 +223,7 @@ export class AppOwner {
     const { groupMembers } = this.registry;
     if (peer === undefined || groupMembers.some((member) => member.peer === peer))
       return groupMembers;
-    const status = await trackerClient.getGroupStatus(this.context, {}, { peer });
+    const status = await this.context.ask(trackerContract.getGroupStatus, {}, { peer });
     return status.ok ? status.value.body.members : groupMembers;
   }
 
@@ -259,7 +257,7 @@ export class AppOwner {
         // The owner may close the tab as soon as this resolves.
         await Promise.all(
           members.map((peer) =>
-            appsClient.announceApp(this.context, toWireApp(app), {
+            this.context.ask(appsContract.announceApp, toWireApp(app), {
               peer,
               timeoutMs: keepRequestTimeoutMs,
             }),
@@ -291,8 +289,8 @@ export class AppOwner {
   }
 
   #requestKeep({ signed: app, revision }: RegisteredApp, peer: PeerId) {
-    return appsClient.recruitKeeper(
-      this.context,
+    return this.context.ask(
+      appsContract.recruitKeeper,
       { app, ...(revision && { revision }) },
       { peer, timeoutMs: keepRequestTimeoutMs },
     );

@@ -10,7 +10,7 @@ import {
   type AppId,
   type Pass,
 } from '../../../protocol/app-schemas.ts';
-import { appsClient } from '../../../clients/apps.ts';
+import { appsContract } from '../../../protocol/contracts/apps.ts';
 import type { PrimaryRouter } from './primary-router.ts';
 import type { AppsContext, AppRegistry } from '../registry/app-registry.ts';
 
@@ -103,7 +103,7 @@ export class AppCaller {
     const { body, buffers } = await this.primaries.request(
       app,
       (peer) =>
-        appsClient.submitCalls(context, request, {
+        context.ask(appsContract.submitCalls, request, {
           peer,
           timeoutMs: manifest.callMs + callTimeoutMs,
         }),

@@ -3,8 +3,7 @@
 // A restart is for a majority that is permanently lost. The owner signs a new history whose only
 // member is that log, and whose number fences the other logs.
 import type { PeerId } from '../../../lib/ids.ts';
-import { appsClient } from '../../../clients/apps.ts';
-import type { LogStatus } from '../../../protocol/contracts/apps.ts';
+import { appsContract, type LogStatus } from '../../../protocol/contracts/apps.ts';
 import { isCertified, isAppMember, type RegisteredApp } from '../registry/registered-app.ts';
 import { comparePositions } from '../raft/raft-types.ts';
 import type { AppsContext, AppRegistry } from '../registry/app-registry.ts';
@@ -39,8 +38,8 @@ export async function surveyLogs(
   ]);
   const replies = await Promise.all(
     [...peers].map(async (peer) => {
-      const reply = await appsClient.getLogStatus(
-        context,
+      const reply = await context.ask(
+        appsContract.getLogStatus,
         { app: id, ...(history && { history }) },
         { peer },
       );

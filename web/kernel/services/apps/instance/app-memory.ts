@@ -1,6 +1,6 @@
 // Keeps the sandboxes of a tab's apps within the donor's memory limit, and has the executor's jobs
 // make room for them.
-import { executorClient } from '../../../clients/executor.ts';
+import { executorContract } from '../../../protocol/contracts/executor.ts';
 import type { Bus } from '../../../service.ts';
 
 interface Tenant {
@@ -46,6 +46,6 @@ export class AppMemory {
 
   /** This fails only where no executor runs, and then there are no jobs to share with. */
   #announce(): Promise<unknown> {
-    return executorClient.reserveMemory(this.bus, { appsMiB: this.#totalMiB });
+    return this.bus.ask(executorContract.reserveMemory, { appsMiB: this.#totalMiB });
   }
 }

@@ -20,7 +20,7 @@ import {
   type AppId,
   type AppManifest,
 } from '../../../protocol/app-schemas.ts';
-import { blocksClient } from '../../../clients/blocks.ts';
+import { blocksContract } from '../../../protocol/contracts/blocks.ts';
 import type { FileRange } from '../../../protocol/sandbox/sandbox-types.ts';
 import {
   bytes,
@@ -122,8 +122,8 @@ export class AppObjects {
     const copy = async (id: ObjectId | null | undefined) =>
       id &&
       unwrap(
-        await blocksClient.copyObject(
-          this.bus,
+        await this.bus.ask(
+          blocksContract.copyObject,
           { id, retain: true },
           { timeoutMs: slowTransferMsMax },
         ),
@@ -183,7 +183,7 @@ export class AppObjects {
       segments: buffers.map((_, i) => i),
     };
     const { id, copies } = unwrap(
-      await blocksClient.putObject(this.bus, body, {
+      await this.bus.ask(blocksContract.putObject, body, {
         buffers,
         timeoutMs: slowTransferMsMax,
       }),
@@ -198,7 +198,7 @@ export class AppObjects {
   }
 
   drop(app: AppId, state: ObjectId): void {
-    void blocksClient.banObjects(this.bus, {
+    void this.bus.ask(blocksContract.banObjects, {
       ids: [state],
       type: snapshotMediaType(app),
     });
@@ -244,14 +244,14 @@ export class AppObjects {
 
   async #manifest(id: ObjectId) {
     return unwrap(
-      await blocksClient.getManifest(this.bus, { id }, { timeoutMs: slowTransferMsMax }),
+      await this.bus.ask(blocksContract.getManifest, { id }, { timeoutMs: slowTransferMsMax }),
     ).body;
   }
 
   async #segment(object: ObjectId, segment: number): Promise<Uint8Array> {
     const { body, buffers } = unwrap(
-      await blocksClient.readSegment(
-        this.bus,
+      await this.bus.ask(
+        blocksContract.readSegment,
         { object, segment },
         { timeoutMs: slowTransferMsMax },
       ),

@@ -2,13 +2,14 @@ import { expect, it } from 'vitest';
 import type { Running } from '../../../protocol/contracts/executor.ts';
 import { Scope } from '../../../runtime/scope.ts';
 import { VirtualClock } from '../../../testing/virtual-clock.ts';
+import { executorContract } from '../../../protocol/contracts/executor.ts';
 import { CoreLeases } from './core-leases.ts';
 
 function setUp(cores: number, shareOfTime: number) {
   const clock = new VirtualClock();
   const leased = new Set<number>();
-  const ask = async (_to: unknown, _what: string, verb: string, { lease }: { lease: number }) =>
-    verb === 'create' ? leased.add(lease) : leased.delete(lease);
+  const ask = async (operation: unknown, { lease }: { lease: number }) =>
+    operation === executorContract.leaseCore ? leased.add(lease) : leased.delete(lease);
   const leases = new CoreLeases({ scope: new Scope(clock), platform: { clock }, ask } as never);
   leases.limit(cores, shareOfTime);
   /** Runs concurrent calls of 100 ms each, and returns when each one ended. */

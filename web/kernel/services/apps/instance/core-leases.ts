@@ -1,7 +1,6 @@
 // Schedules a tab's apps, first come first served, on cores leased from the executor, so that apps
 // and jobs together stay within the donor's limits.
-import { executorClient } from '../../../clients/executor.ts';
-import type { Running } from '../../../protocol/contracts/executor.ts';
+import { executorContract, type Running } from '../../../protocol/contracts/executor.ts';
 import { Timer } from '../../../runtime/timer.ts';
 import type { AppsContext } from '../registry/app-registry.ts';
 
@@ -106,8 +105,8 @@ export class CoreLeases {
     const lease: CoreLease = { id: this.#nextId++, state: 'requested', grantedAt: 0, usedAt: 0 };
     this.#leases.add(lease);
     // This fails only where no executor runs, and then there are no jobs to share with.
-    await executorClient.leaseCore(
-      this.context,
+    await this.context.ask(
+      executorContract.leaseCore,
       { lease: lease.id },
       { timeoutMs: acquireTimeoutMs },
     );
@@ -117,6 +116,6 @@ export class CoreLeases {
 
   #release(lease: CoreLease): void {
     this.#leases.delete(lease);
-    void executorClient.releaseCore(this.context, { lease: lease.id });
+    void this.context.ask(executorContract.releaseCore, { lease: lease.id });
   }
 }

@@ -7,8 +7,8 @@ import { parse } from '../../../lib/encoding/fast-validate.ts';
 import { decodeWire, encodeWire } from '../../../lib/encoding/wire-codec.ts';
 import type { WriteOp } from '../../../platform.ts';
 import type { AppId } from '../../../protocol/app-schemas.ts';
-import { appsClient } from '../../../clients/apps.ts';
 import {
+  appsContract,
   forksMax,
   lineageSchema,
   type HistoryPosition,
@@ -59,7 +59,7 @@ export class ForkTracker {
   }
 
   async copyFrom(peer: PeerId, app: AppId, history: number): Promise<void> {
-    const reply = await appsClient.getLineage(this.context, { app, history }, { peer });
+    const reply = await this.context.ask(appsContract.getLineage, { app, history }, { peer });
     if (reply.ok) this.#merge(app, history, reply.value.body);
   }
 

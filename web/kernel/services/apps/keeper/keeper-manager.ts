@@ -195,7 +195,7 @@ export class KeeperManager {
       lastCall.index === header.snapshot.index;
     const [primary] = appMembersOf(app);
     if (!isIncluded && primary !== undefined)
-      context.tell(appsContract, 'forks', 'update', { app: app.id, lastCall }, primary);
+      context.tell(appsContract.reportFork, { app: app.id, lastCall }, primary);
   }
 
   /** Gives up the app that has been overdue for longest, if there is one. */

@@ -8,7 +8,6 @@ import { equalBytes } from '../../../lib/bytes/bytes.ts';
 import type { PeerId } from '../../../lib/ids.ts';
 import { FaultError } from '../../../lib/outcome.ts';
 import { encodeWire } from '../../../lib/encoding/wire-codec.ts';
-import { appsClient } from '../../../clients/apps.ts';
 import {
   appsContract,
   reasonCharsMax,
@@ -131,7 +130,7 @@ export class Keeper {
             ...this.#followers.map((one) => this.addresses.peerOf(one)),
           ];
           for (const peer of new Set(peers))
-            context.tell(appsContract, 'states', 'delete', { app: initial.id, state }, peer);
+            context.tell(appsContract.deleteState, { app: initial.id, state }, peer);
         },
         compareReplicas: (index, hash) => {
           const running = this.#presentFollowers.filter(
@@ -386,9 +385,7 @@ export class Keeper {
       ...(recipient !== peer && { recipient }),
     };
     context.tell(
-      appsContract,
-      'log',
-      'update',
+      appsContract.sendRaftMessage,
       { app: this.initial.id, history, message: message as never, ...names },
       peer,
     );
@@ -397,9 +394,7 @@ export class Keeper {
   #report(): void {
     if (!this.replica.raft.isLeader && this.primary !== undefined)
       this.deps.context.tell(
-        appsContract,
-        'copies',
-        'update',
+        appsContract.reportReplica,
         { app: this.initial.id, condition: this.condition },
         this.primary,
       );
@@ -538,8 +533,8 @@ export class Keeper {
     this.#isRecruiting = true;
     const { signed: app, revision } = this.app;
     registry.gossip(this.app, [peer]);
-    const reply = await appsClient.recruitKeeper(
-      context,
+    const reply = await context.ask(
+      appsContract.recruitKeeper,
       { app, ...(revision && { revision }) },
       { peer, timeoutMs: keepRequestTimeoutMs },
     );

@@ -5,8 +5,7 @@
 // return only as a new member.
 import type { PeerId } from '../../../lib/ids.ts';
 import { evictOldest } from '../../../lib/collections/evict-oldest.ts';
-import { appsClient } from '../../../clients/apps.ts';
-import type { LogStatus } from '../../../protocol/contracts/apps.ts';
+import { appsContract, type LogStatus } from '../../../protocol/contracts/apps.ts';
 import { Reconciler } from '../../../runtime/reconciler.ts';
 import { isSameIdentity, type RegisteredApp } from '../registry/registered-app.ts';
 import { comparePositions, type MemberId } from '../raft/raft-types.ts';
@@ -94,6 +93,6 @@ export class MemberAddresses {
   }
 
   #query(app: string, peer: PeerId) {
-    return appsClient.getLogStatus(this.context, { app, member: this.self }, { peer });
+    return this.context.ask(appsContract.getLogStatus, { app, member: this.self }, { peer });
   }
 }

@@ -1,7 +1,7 @@
 // Counts Raft logs against the donor's storage limit by reserving space in the store. The headroom
 // lets calls in flight finish, and leadership be transferred, after the limit is reached.
 import type { Clock } from '../../../platform.ts';
-import { blocksClient } from '../../../clients/blocks.ts';
+import { blocksContract } from '../../../protocol/contracts/blocks.ts';
 import type { Bus } from '../../../service.ts';
 
 const headroomBytes = 1024 * 1024;
@@ -65,7 +65,7 @@ export class LogQuota {
   }
 
   async #reserve(usedBytes: number, wantedBytes: number): Promise<void> {
-    const reply = await blocksClient.reserveQuota(this.bus, {
+    const reply = await this.bus.ask(blocksContract.reserveQuota, {
       holder: 'apps',
       usedBytes,
       wantedBytes,

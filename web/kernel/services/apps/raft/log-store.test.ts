@@ -9,7 +9,7 @@ import { LogStore } from './log-store.ts';
 
 const MiB = 1024 * 1024;
 const quotaOf = (limit: { bytes: number }) => {
-  const ask = async (_to: unknown, _what: string, _verb: string, body: { wantedBytes: number }) =>
+  const ask = async (_operation: unknown, body: { wantedBytes: number }) =>
     success({ body: { grantedBytes: Math.min(body.wantedBytes, limit.bytes) } });
   return new LogQuota({ ask } as never, new VirtualClock());
 };

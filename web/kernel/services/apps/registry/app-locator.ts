@@ -1,9 +1,12 @@
 // Announces apps to the tracker, and finds the peers of other groups that know them.
 import type { PeerId } from '../../../lib/ids.ts';
 import type { AppId } from '../../../protocol/app-schemas.ts';
-import { appsClient } from '../../../clients/apps.ts';
-import { trackerClient } from '../../../clients/tracker.ts';
-import { sampledGroupsMax, type GroupContacts } from '../../../protocol/contracts/tracker.ts';
+import { appsContract } from '../../../protocol/contracts/apps.ts';
+import {
+  trackerContract,
+  sampledGroupsMax,
+  type GroupContacts,
+} from '../../../protocol/contracts/tracker.ts';
 import type { Bus } from '../../../service.ts';
 import { hasAppEnded, type RegisteredApp } from './registered-app.ts';
 
@@ -20,7 +23,7 @@ export class AppLocator {
       .filter((app) => !hasAppEnded(app))
       .flatMap(({ id, manifest }) => [`app ${id}`, `apps ${manifest.owner}`]);
     const keys = [...live, ...apps.filter(hasAppEnded).map(({ id }) => `app ${id}`)];
-    void trackerClient.announceKeys(this.bus, { owner: 'apps', keys, shared: false });
+    void this.bus.ask(trackerContract.announceKeys, { owner: 'apps', keys, shared: false });
   }
 
   async peersKnowing(id: AppId, perGroup = contactsPerGroup): Promise<PeerId[]> {
@@ -49,14 +52,14 @@ export class AppLocator {
 
   async #ownAppsAt(contacts: readonly PeerId[]): Promise<{ id: AppId; peer: PeerId }[]> {
     for (const peer of contacts) {
-      const reply = await appsClient.listCallerApps(this.bus, {}, { peer });
+      const reply = await this.bus.ask(appsContract.listCallerApps, {}, { peer });
       if (reply.ok) return reply.value.body.apps.map((id) => ({ id, peer }));
     }
     return [];
   }
 
   async #lookup(key: string): Promise<{ groups: GroupContacts[]; online: boolean }> {
-    const reply = await trackerClient.findGroups(this.bus, { key });
+    const reply = await this.bus.ask(trackerContract.findGroups, { key });
     return reply.ok ? reply.value.body : { groups: [], online: false };
   }
 }

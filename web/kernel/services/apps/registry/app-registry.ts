@@ -5,12 +5,7 @@ import type { PeerId } from '../../../lib/ids.ts';
 import { FaultError } from '../../../lib/outcome.ts';
 import { encodeWire } from '../../../lib/encoding/wire-codec.ts';
 import { hasAppExpired, type AppId } from '../../../protocol/app-schemas.ts';
-import { appsClient } from '../../../clients/apps.ts';
-import {
-  type appsContract,
-  appsMax,
-  type AppAnnouncement,
-} from '../../../protocol/contracts/apps.ts';
+import { appsContract, appsMax, type AppAnnouncement } from '../../../protocol/contracts/apps.ts';
 import type { Member } from '../../../protocol/contracts/membership.ts';
 import type { Call, ServiceContext } from '../../../service.ts';
 import type { WriteOp } from '../../../platform.ts';
@@ -188,7 +183,7 @@ export class AppRegistry {
     const { context } = this;
     for (const peer of peers)
       if (peer !== context.self.peer)
-        void appsClient.announceApp(context, toWireApp(app), { peer });
+        void context.ask(appsContract.announceApp, toWireApp(app), { peer });
   }
 
   async onGossip(
@@ -221,7 +216,7 @@ export class AppRegistry {
 
   /** Fetches and merges what `peer` knows of the app. Returns false if it knows nothing. */
   async pull(id: AppId, peer: PeerId, followsHints = true): Promise<boolean> {
-    const received = await appsClient.getAnnouncement(this.context, { app: id }, { peer });
+    const received = await this.context.ask(appsContract.getAnnouncement, { app: id }, { peer });
     this.#setReachable(peer, received.ok || received.fault.code === 'not-found');
     const app = received.ok
       ? await verifyApp(this.context.platform, received.value.body).catch(() => undefined)

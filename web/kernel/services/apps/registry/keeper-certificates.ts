@@ -15,8 +15,7 @@ import {
   type AppId,
   type Certificate,
 } from '../../../protocol/app-schemas.ts';
-import { appsClient } from '../../../clients/apps.ts';
-import { type appsContract, appsMax } from '../../../protocol/contracts/apps.ts';
+import { appsContract, appsMax } from '../../../protocol/contracts/apps.ts';
 import type { ServiceContext } from '../../../service.ts';
 import { isCertified, isAppMember, type RegisteredApp } from './registered-app.ts';
 
@@ -121,8 +120,9 @@ export class KeeperCertificates {
       signature: await platform.signer.sign(keeperStatement(app.id, peer)),
     };
     const certificate = { ...own, links: [...own.links, link] };
-    return (await appsClient.storeCertificate(this.context, { app: app.id, certificate }, { peer }))
-      .ok;
+    return (
+      await this.context.ask(appsContract.storeCertificate, { app: app.id, certificate }, { peer })
+    ).ok;
   }
 
   /**
@@ -166,7 +166,7 @@ export class KeeperCertificates {
   }
 
   async #fetchAndVerify(app: RegisteredApp, peer: PeerId): Promise<boolean> {
-    const reply = await appsClient.getCertificate(this.context, { app: app.id }, { peer });
+    const reply = await this.context.ask(appsContract.getCertificate, { app: app.id }, { peer });
     if (
       !reply.ok ||
       !(await verifyKeeperCertificate(this.context.platform.signer, app, reply.value.body, peer))

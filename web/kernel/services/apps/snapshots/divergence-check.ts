@@ -3,7 +3,7 @@
 // leader's state.
 import type { PeerId } from '../../../lib/ids.ts';
 import { callMsMax, type AppId } from '../../../protocol/app-schemas.ts';
-import { appsClient } from '../../../clients/apps.ts';
+import { appsContract } from '../../../protocol/contracts/apps.ts';
 import type { Bus } from '../../../service.ts';
 
 const divergedMessage =
@@ -30,7 +30,7 @@ export class DivergenceCheck {
     const request = { app: this.app, index };
     const verdicts = await Promise.all(
       followers.map(async (peer) => {
-        const reply = await appsClient.getStateHash(this.bus, request, {
+        const reply = await this.bus.ask(appsContract.getStateHash, request, {
           peer,
           timeoutMs: callMsMax,
         });
@@ -38,7 +38,7 @@ export class DivergenceCheck {
         if (!reply.ok || own === undefined) return 'unknown';
         if (reply.value.body.hash === own) return 'same';
         this.error = divergedMessage;
-        await appsClient.resetReplica(this.bus, request, { peer });
+        await this.bus.ask(appsContract.resetReplica, request, { peer });
         return 'different';
       }),
     );

@@ -11,7 +11,7 @@ import type { BlocksComponents, BlocksHandlers } from '../create-components.ts';
 
 export function createBundleHandlers(
   components: BlocksComponents,
-): Pick<BlocksHandlers, 'bundles'> {
+): Pick<BlocksHandlers, 'createBundle' | 'openBundle' | 'dropBundled'> {
   const { state, uploads, holdings, admission, locations, reader, bundles } = components;
 
   /** Announcements may be late, so an object that seems lost is probed. */
@@ -21,40 +21,38 @@ export function createBundleHandlers(
   };
 
   return {
-    bundles: {
-      create: async ({ objects, header, expires, softExpiry, owner, job }, call) => {
-        await state.loaded;
-        admission.checkRetention({ expires, softExpiry, job });
-        const missing: ObjectId[] = [];
-        const segments = packBundle(
-          bundles,
-          isAvailable,
-          objects,
-          bufferOf(call, header, bundleHeaderBytesMax),
-          missing,
-        );
-        const put = uploads.create({
-          name: '',
-          type: shardBundleType,
-          expires,
-          softExpiry,
-          owner,
-          job,
-        });
-        const { id } = uploads.onPlaced(await put.storeAll(segments));
-        return { id, missing };
-      },
-      get: async ({ id, groups }) => {
-        await state.loaded;
-        locations.hint([id], groups);
-        const { header, objects } = await bundles.open(id);
-        return new WithBuffers({ header: 0, objects }, [header]);
-      },
-      delete: async ({ results }) => {
-        await state.loaded;
-        await admission.dropBundled(results);
-        return {};
-      },
+    createBundle: async ({ objects, header, expires, softExpiry, owner, job }, call) => {
+      await state.loaded;
+      admission.checkRetention({ expires, softExpiry, job });
+      const missing: ObjectId[] = [];
+      const segments = packBundle(
+        bundles,
+        isAvailable,
+        objects,
+        bufferOf(call, header, bundleHeaderBytesMax),
+        missing,
+      );
+      const put = uploads.create({
+        name: '',
+        type: shardBundleType,
+        expires,
+        softExpiry,
+        owner,
+        job,
+      });
+      const { id } = uploads.onPlaced(await put.storeAll(segments));
+      return { id, missing };
+    },
+    openBundle: async ({ id, groups }) => {
+      await state.loaded;
+      locations.hint([id], groups);
+      const { header, objects } = await bundles.open(id);
+      return new WithBuffers({ header: 0, objects }, [header]);
+    },
+    dropBundled: async ({ results }) => {
+      await state.loaded;
+      await admission.dropBundled(results);
+      return {};
     },
   };
 }

@@ -19,10 +19,12 @@ const progressEveryMs = 500;
 const forwardsAtOnce = 4;
 const forwardsQueuedMax = 256;
 
-export function createSeedHandlers(components: BlocksComponents): BlocksHandlers['seeds'] {
+export function createSeedHandlers(
+  components: BlocksComponents,
+): Pick<BlocksHandlers, 'pollSeeding' | 'abortSeeding' | 'requestSeededSegment'> {
   const { platform, state, store, seeder, currentHealth } = components;
   return {
-    get: async ({ id }) => {
+    pollSeeding: async ({ id }) => {
       await state.loaded;
       const done = seeder.get(id)?.done;
       if (done !== undefined) await waitAtMost(platform.clock, progressEveryMs, done);
@@ -31,13 +33,13 @@ export function createSeedHandlers(components: BlocksComponents): BlocksHandlers
         throw new FaultError('not-found', 'The data is no longer in the store of this tab.');
       return { copies, progress: seeder.get(id)?.seeding.progress ?? null };
     },
-    delete: async ({ id }) => {
+    abortSeeding: async ({ id }) => {
       const running = seeder.get(id);
       running?.seeding.stop();
       if (running !== undefined) await store.dropObjects([id]);
       return {};
     },
-    lookup: async ({ object, segment }) => {
+    requestSeededSegment: async ({ object, segment }) => {
       await state.loaded;
       // After a reload, readers come before repair has resumed the upload.
       void seeder.seed(object);
@@ -48,7 +50,7 @@ export function createSeedHandlers(components: BlocksComponents): BlocksHandlers
 
 export function createDistributionHandlers(
   components: BlocksComponents,
-): BlocksHandlers['distribution'] {
+): Pick<BlocksHandlers, 'cacheSegment' | 'distributeSegment'> {
   const { platform, self, state, store, members, admission, reader, placer } = components;
   const forwards = new Semaphore(forwardsAtOnce, forwardsQueuedMax);
   const memberOf = (peer: PeerId) => members.members().find((member) => member.peer === peer);
@@ -77,7 +79,7 @@ export function createDistributionHandlers(
   };
 
   return {
-    insert: async ({ object, segment, data }, call) => {
+    cacheSegment: async ({ object, segment, data }, call) => {
       const { hash } = await admit(object, segment, call);
       const bytes = bufferOf(call, data, segmentBytesMax);
       if ((await placer.hash(bytes)) !== hash)
@@ -87,7 +89,7 @@ export function createDistributionHandlers(
       await reader.pin(object, segment, [bytes]);
       return {};
     },
-    create: ({ object, segment, k, slots }, call) =>
+    distributeSegment: ({ object, segment, k, slots }, call) =>
       forwards.run(async () => {
         const { hash, terms } = await admit(object, segment, call);
         const chunks = await store.chunks(hash);

@@ -62,7 +62,7 @@ class Group {
     const own = new Set(slots);
     let listen: Parameters<ConstructorParameters<typeof HoldingsSync>[2]['onSlots']>[0] = () =>
       undefined;
-    const ask: Bus['ask'] = async (_, __, verb, request, options) => {
+    const ask: Bus['ask'] = async ({ verb }, request, options) => {
       const to = this.tabs.find(({ self: { peer } }) => peer === options?.peer);
       this.sent[verb as 'query' | 'update']++;
       for (const value of Object.values(request as object))
@@ -79,9 +79,9 @@ class Group {
       this.sent.bytes += page?.entries.length ?? 0;
       return success({ body: (page ?? {}) as never, buffers: [] });
     };
-    const tell: Bus['tell'] = (contract, resource, verb, request, peer) => {
+    const tell: Bus['tell'] = (operation, request, peer) => {
       this.told++;
-      if (!this.cut) void ask(contract, resource, verb, request, { peer, timeoutMs: 0 });
+      if (!this.cut) void ask(operation, request, { peer, timeoutMs: 0 });
     };
     const scope = new Scope(this.clock);
     const bus = { scope, self, ask, tell, watch: () => () => undefined };

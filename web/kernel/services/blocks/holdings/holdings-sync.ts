@@ -12,7 +12,6 @@ import {
   holdingsPerIdentityShare,
 } from '../../../limits.ts';
 import type { Platform } from '../../../platform.ts';
-import { blocksClient } from '../../../clients/blocks.ts';
 import { blocksContract, holdingsPerMessageMax } from '../../../protocol/contracts/blocks.ts';
 import type { Member } from '../../../protocol/contracts/membership.ts';
 import type { ReplyOf, RequestOf } from '../../../protocol/contract.ts';
@@ -31,9 +30,9 @@ import {
 } from './slot-set.ts';
 import type { Holding, Slot, HoldingsView } from './slot-types.ts';
 
-type Query = RequestOf<typeof blocksContract, 'holdings', 'query'>;
-type Page = ReplyOf<typeof blocksContract, 'holdings', 'query'>;
-type Update = RequestOf<typeof blocksContract, 'holdings', 'update'>;
+type Query = RequestOf<typeof blocksContract.pullHoldings>;
+type Page = ReplyOf<typeof blocksContract.pullHoldings>;
+type Update = RequestOf<typeof blocksContract.announceHoldings>;
 
 /**
  * Changes are batched: briefly while they are rare, and for up to two seconds while they continue.
@@ -336,8 +335,8 @@ export class HoldingsSync implements HoldingsView {
     const request = { store, added, removed, digest: this.#own.digest() };
     // A link loses nothing unless it closes, and then the member queries.
     if (this.#exchanges.get(peer)?.linked === true)
-      return this.bus.tell(blocksContract, 'holdings', 'update', request, peer);
-    const reply = await blocksClient.announceHoldings(this.bus, request, {
+      return this.bus.tell(blocksContract.announceHoldings, request, peer);
+    const reply = await this.bus.ask(blocksContract.announceHoldings, request, {
       peer,
       timeoutMs: requestTimeoutMs,
     });
@@ -380,8 +379,8 @@ export class HoldingsSync implements HoldingsView {
     // The first response may only report a difference. After that, each page advances by at least
     // one bucket.
     for (let page = 0; page <= bucketCount + 1; page++) {
-      const reply = await blocksClient.pullHoldings(
-        this.bus,
+      const reply = await this.bus.ask(
+        blocksContract.pullHoldings,
         { digests, from },
         { peer, timeoutMs: requestTimeoutMs },
       );

@@ -17,7 +17,7 @@ import { rankByRendezvous } from '../../../lib/distributed/rendezvous-hashing.ts
 import { singleFlight } from '../../../lib/async/single-flight.ts';
 import { slowTransferMsMax } from '../../../limits.ts';
 import { isLocalState } from '../../../protocol/checkpoints/checkpoint.ts';
-import { blocksClient } from '../../../clients/blocks.ts';
+import { blocksContract } from '../../../protocol/contracts/blocks.ts';
 import type { Member } from '../../../protocol/contracts/membership.ts';
 import type { ObjectManifest } from '../../../protocol/objects/object-manifest.ts';
 import type { Platform } from '../../../platform.ts';
@@ -335,7 +335,7 @@ export class ObjectReader {
   ): Promise<SliceSource[]> {
     const options = { peer, timeoutMs: slowTransferMsMax };
     const reply = await this.memberView.whileAlive(peer, () =>
-      blocksClient.requestSeededSegment(this.bus, { object, segment }, options),
+      this.bus.ask(blocksContract.requestSeededSegment, { object, segment }, options),
     );
     return this.memberView
       .members()
@@ -540,8 +540,8 @@ export class ObjectReader {
     );
     return hedgedFirst(this.platform.clock, order, manifestHedgeMs, async ({ peer, identity }) => {
       const reply = await this.memberView.whileAlive(peer, () =>
-        blocksClient.fetchManifest(
-          this.bus,
+        this.bus.ask(
+          blocksContract.fetchManifest,
           { id },
           { peer, timeoutMs: transferMs(manifestBytesMax) },
         ),
@@ -579,8 +579,8 @@ export class ObjectReader {
         readHedgeMs,
         async ({ peer, identity }) => {
           const reply = await this.memberView.whileAlive(peer, () =>
-            blocksClient.fetchRecoding(
-              this.bus,
+            this.bus.ask(
+              blocksContract.fetchRecoding,
               { object: id, k },
               { peer, timeoutMs: transferMs(manifestBytesMax) },
             ),
@@ -614,7 +614,7 @@ export class ObjectReader {
     const timeoutMs = transferMs(size);
     const reply = await this.traffic.fetch(id, manifest, (isForOthers) =>
       this.memberView.whileAlive(peer, () =>
-        blocksClient.fetchSlice(this.bus, { hash }, { peer, timeoutMs, isForOthers }),
+        this.bus.ask(blocksContract.fetchSlice, { hash }, { peer, timeoutMs, isForOthers }),
       ),
     );
     if (!reply.ok) {
@@ -660,7 +660,7 @@ export class ObjectReader {
       this.memberView.members().map(async (member) => {
         const { peer } = member;
         const reply = await this.memberView.whileAlive(peer, () =>
-          blocksClient.listHeldSlices(this.bus, { hashes }, { peer, timeoutMs: 2_500 }),
+          this.bus.ask(blocksContract.listHeldSlices, { hashes }, { peer, timeoutMs: 2_500 }),
         );
         for (const at of reply.ok ? reply.value.body.held : []) {
           const held = queried[at];

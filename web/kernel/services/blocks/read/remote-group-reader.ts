@@ -5,7 +5,7 @@ import type { ObjectId, PeerId } from '../../../lib/ids.ts';
 import { Semaphore } from '../../../runtime/semaphore.ts';
 import { foreignLinkIdleMs, relayFirstBytesMax } from '../../../limits.ts';
 import type { Platform } from '../../../platform.ts';
-import { blocksClient } from '../../../clients/blocks.ts';
+import { blocksContract } from '../../../protocol/contracts/blocks.ts';
 import type { GroupContacts } from '../../../protocol/contracts/tracker.ts';
 import type { ObjectManifest } from '../../../protocol/objects/object-manifest.ts';
 import type { Bus } from '../../../service.ts';
@@ -42,8 +42,8 @@ export class RemoteGroupReader {
   /** The verified, encoded manifest of `id`; undefined if no peer has it. */
   manifest(id: ObjectId): Promise<Uint8Array | undefined> {
     return this.search(id, async (peer) => {
-      const reply = await blocksClient.proxyManifest(
-        this.bus,
+      const reply = await this.bus.ask(
+        blocksContract.proxyManifest,
         { id },
         { peer, timeoutMs: transferMs(manifestBytesMax) },
       );
@@ -65,7 +65,11 @@ export class RemoteGroupReader {
     );
     const attempt = async (peer: PeerId) => {
       const reply = await this.traffic.fetch(object, manifest, (isForOthers) =>
-        blocksClient.proxySegment(this.bus, { object, segment }, { peer, timeoutMs, isForOthers }),
+        this.bus.ask(
+          blocksContract.proxySegment,
+          { object, segment },
+          { peer, timeoutMs, isForOthers },
+        ),
       );
       const bytes = reply.ok ? reply.value.buffers[reply.value.body.data] : undefined;
       return bytes?.length === size && (await leafHash(this.platform.digest, bytes)) === hash
@@ -84,7 +88,11 @@ export class RemoteGroupReader {
   health(id: ObjectId) {
     return this.search(id, async (peer) => {
       if (this.memberView.members().some((member) => member.peer === peer)) return undefined;
-      const reply = await blocksClient.proxyHealth(this.bus, { id }, { peer, timeoutMs: 5_000 });
+      const reply = await this.bus.ask(
+        blocksContract.proxyHealth,
+        { id },
+        { peer, timeoutMs: 5_000 },
+      );
       return reply.ok && reply.value.body.online >= reply.value.body.k
         ? reply.value.body
         : undefined;

@@ -4,7 +4,7 @@ import { sliceBytes } from '../../../lib/erasure/split-join-slices.ts';
 import type { ObjectId, PeerId } from '../../../lib/ids.ts';
 import { totalLength, type BufferList } from '../../../lib/bytes/buffer-list.ts';
 import type { Platform } from '../../../platform.ts';
-import { blocksClient } from '../../../clients/blocks.ts';
+import { blocksContract } from '../../../protocol/contracts/blocks.ts';
 import type { ObjectManifest } from '../../../protocol/objects/object-manifest.ts';
 import type { Bus } from '../../../service.ts';
 import { indexesOf, isSmall, layoutOf, type SliceLayout } from '../coding/layout.ts';
@@ -61,7 +61,7 @@ export class ScatteredSliceReader {
     peers: readonly PeerId[],
   ): Promise<SliceLayout | undefined> {
     return hedgedFirst(this.platform.clock, peers, recodingHedgeMs, async (peer) => {
-      const reply = await blocksClient.fetchRecoding(this.bus, { object, k }, { peer });
+      const reply = await this.bus.ask(blocksContract.fetchRecoding, { object, k }, { peer });
       const bytes = reply.ok ? reply.value.buffers[reply.value.body.recoding] : undefined;
       if (!reply.ok || bytes === undefined) return undefined;
       const recoding = await verifyRecoding(this.platform, {
@@ -85,7 +85,7 @@ export class ScatteredSliceReader {
   ): Promise<Map<number, BufferList>> {
     const hashes = indexesOf(layout).map((index) => layout.hash(segment, index));
     const query = async (peer: PeerId) => {
-      const reply = await blocksClient.listHeldSlices(this.bus, { hashes }, { peer });
+      const reply = await this.bus.ask(blocksContract.listHeldSlices, { hashes }, { peer });
       return indexesOf(layout).flatMap((index) =>
         reply.ok && reply.value.body.held.includes(index) ? [{ peer, index }] : [],
       );
@@ -95,7 +95,7 @@ export class ScatteredSliceReader {
     const download = async ({ peer, index }: { peer: PeerId; index: number }) => {
       const hash = hashes[index]!;
       const reply = await this.traffic.fetch(id, manifest, (isForOthers) =>
-        blocksClient.fetchSlice(this.bus, { hash }, { peer, timeoutMs, isForOthers }),
+        this.bus.ask(blocksContract.fetchSlice, { hash }, { peer, timeoutMs, isForOthers }),
       );
       const chunks = reply.ok ? reply.value.buffers : [];
       return totalLength(chunks) === size && (await leafHash(this.platform.digest, chunks)) === hash

@@ -10,8 +10,7 @@ import { singleFlight } from '../../../lib/async/single-flight.ts';
 import { smallBytesMax } from '../../../limits.ts';
 import type { Platform } from '../../../platform.ts';
 import type { RequestOf } from '../../../protocol/contract.ts';
-import { blocksClient } from '../../../clients/blocks.ts';
-import type { blocksContract, Referral } from '../../../protocol/contracts/blocks.ts';
+import { blocksContract, type Referral } from '../../../protocol/contracts/blocks.ts';
 import { storesForOthers } from '../../../protocol/contracts/membership.ts';
 import type { ObjectManifest } from '../../../protocol/objects/object-manifest.ts';
 import type { Bus } from '../../../service.ts';
@@ -83,7 +82,7 @@ export class Swarm {
     if (peer === undefined || peer === this.bus.self.peer) return this.objectReader.manifest(id);
     const request = { id, groups: this.locations.hintsOf(id) };
     const reply = await this.#call(peer, () =>
-      blocksClient.fetchSwarmManifest(this.bus, request, { peer, timeoutMs: smallTimeoutMs }),
+      this.bus.ask(blocksContract.fetchSwarmManifest, request, { peer, timeoutMs: smallTimeoutMs }),
     );
     const bytes = reply?.buffers[reply.body.manifest];
     const manifest =
@@ -113,7 +112,7 @@ export class Swarm {
   }
 
   async serve(
-    request: RequestOf<typeof blocksContract, 'swarm', 'get'>,
+    request: RequestOf<typeof blocksContract.fetchSwarmSegment>,
     from: PeerId,
   ): Promise<BufferList | Referral> {
     const { object, segment: index, groups, role, failed } = request;
@@ -217,7 +216,7 @@ export class Swarm {
       const request = { object, segment: index, groups, role, ...(failed && { failed }) };
       const send = () =>
         this.traffic.fetch(object, segment.manifest, (isForOthers) =>
-          blocksClient.fetchSwarmSegment(this.bus, request, {
+          this.bus.ask(blocksContract.fetchSwarmSegment, request, {
             peer,
             timeoutMs: timeoutOf(segment),
             isForOthers,

@@ -7,7 +7,7 @@ import { forEachConcurrently } from '../../../lib/async/for-each-concurrently.ts
 import { slowTransferMsMax } from '../../../limits.ts';
 import type { Platform } from '../../../platform.ts';
 import { shardBundleType } from '../../../protocol/objects/shard-bundle.ts';
-import { blocksClient } from '../../../clients/blocks.ts';
+import { blocksContract } from '../../../protocol/contracts/blocks.ts';
 import type { Bus, Call } from '../../../service.ts';
 import type { Admission, LocalStore } from '../store/admission.ts';
 import { ShardBundleReader } from '../read/bundle-reader.ts';
@@ -69,7 +69,7 @@ export class ObjectCopier {
       : placementOrder(request.ids[0] ?? '', members, new Set());
     for (const { peer } of candidates.slice(0, delegatesMax)) {
       const reply = await this.memberView.whileAlive(peer, () =>
-        blocksClient.backUpObjects(this.bus, request, {
+        this.bus.ask(blocksContract.backUpObjects, request, {
           peer,
           timeoutMs: slowTransferMsMax,
         }),

@@ -6,7 +6,7 @@ import type { ObjectId, PeerId } from '../../../lib/ids.ts';
 import { FaultError, ignoreFault, unwrap } from '../../../lib/outcome.ts';
 import { slowTransferMsMax } from '../../../limits.ts';
 import type { Platform } from '../../../platform.ts';
-import { blocksClient } from '../../../clients/blocks.ts';
+import { blocksContract } from '../../../protocol/contracts/blocks.ts';
 import type { ScopedBus } from '../../../service.ts';
 import type { EncodedManifest } from '../coding/manifest-codec.ts';
 import { hashAt, signRecoding, slicesOf } from '../coding/recoding.ts';
@@ -154,7 +154,7 @@ export class Seeding {
     const query = async (to: StoreMember): Promise<SlotPlacement[]> => {
       const options = { peer: to.peer, timeoutMs: transferMs(0) };
       const request = { hashes, kept: true };
-      const reply = await blocksClient.listHeldSlices(bus, request, options);
+      const reply = await bus.ask(blocksContract.listHeldSlices, request, options);
       const held = new Set(reply.ok ? reply.value.body.held : []);
       const index = indexes.find(
         (each) => !taken.has(each) && sample.every((_, n) => held.has(n * indexes.length + each)),
@@ -198,7 +198,7 @@ export class Seeding {
     if (bytes === undefined) return false;
     const request = { object: this.id, segment, data: 0 };
     const options = { peer, buffers: [bytes], timeoutMs: transferMs(bytes.length) };
-    const send = () => blocksClient.cacheSegment(bus, request, options);
+    const send = () => bus.ask(blocksContract.cacheSegment, request, options);
     return (await members.whileAlive(peer, send)).ok;
   }
 
@@ -215,7 +215,7 @@ export class Seeding {
     const sendingMs = transferMs((backlogBytes * slots.length) / k);
     const timeoutMs = Math.min(forwardGraceMs + 2 * sendingMs, slowTransferMsMax);
     const reply = await members.whileAlive(peer, () =>
-      blocksClient.distributeSegment(bus, request, { peer, timeoutMs }),
+      bus.ask(blocksContract.distributeSegment, request, { peer, timeoutMs }),
     );
     if (!reply.ok || reply.value.body.stored.length < k) return false;
     for (const [at, slot] of slots.entries()) {

@@ -5,8 +5,8 @@ import { equalBytes } from '../../../lib/bytes/bytes.ts';
 import { FaultError, success, type Outcome } from '../../../lib/outcome.ts';
 import { buffersPerMessageMax } from '../../../limits.ts';
 import type { Platform } from '../../../platform.ts';
-import { blocksClient } from '../../../clients/blocks.ts';
 import {
+  blocksContract,
   manifestInlineBytesMax,
   sliceQueryHashesMax,
   type Urgency,
@@ -245,7 +245,7 @@ export class SliceRebuilder {
     );
     const options = { peer: to.peer, buffers, timeoutMs, isForOthers };
     const reply = await this.memberView.whileAlive(to.peer, () =>
-      blocksClient.storeSlices(this.bus, { slices }, options),
+      this.bus.ask(blocksContract.storeSlices, { slices }, options),
     );
     return new Set(reply.ok ? reply.value.body.kept : []);
   }
@@ -263,8 +263,8 @@ export class SliceRebuilder {
     for (let at = 0; at < wanted.length; at += sliceQueryHashesMax) {
       const batch = wanted.slice(at, at + sliceQueryHashesMax);
       const reply = await this.memberView.whileAlive(peer, () =>
-        blocksClient.listHeldSlices(
-          this.bus,
+        this.bus.ask(
+          blocksContract.listHeldSlices,
           { hashes: batch, kept: true },
           { peer, timeoutMs: queryMs(batch.length) },
         ),

@@ -5,7 +5,7 @@ import type { GroupId, IdentityId, ObjectId } from '../../../lib/ids.ts';
 import type { Outcome } from '../../../lib/outcome.ts';
 import { manifestsMax } from '../../../limits.ts';
 import { inventoryFilesMax, type Inventory } from '../../../protocol/contracts/blocks-retention.ts';
-import { blocksClient } from '../../../clients/blocks.ts';
+import { blocksContract } from '../../../protocol/contracts/blocks.ts';
 import { isFile } from '../../../protocol/objects/object-manifest.ts';
 import type { Bus } from '../../../service.ts';
 import type { MemberView } from '../member-view.ts';
@@ -81,8 +81,8 @@ export class InventoryTaker {
       .alive()
       .filter(hasStore)
       .map(({ peer }) =>
-        blocksClient.getInventory(
-          this.bus,
+        this.bus.ask(
+          blocksContract.getInventory,
           { owner, of: 'store' },
           { peer, timeoutMs: memberTimeoutMs },
         ),
@@ -106,7 +106,7 @@ export class InventoryTaker {
       .slice(0, groupsAskedMax)
       .map((group) =>
         this.#groups.call(group, (peer) =>
-          blocksClient.getInventory(bus, request, { peer, timeoutMs: groupTimeoutMs }),
+          bus.ask(blocksContract.getInventory, request, { peer, timeoutMs: groupTimeoutMs }),
         ),
       );
     // A group that has been merged into another is answered for by that one.

@@ -20,7 +20,7 @@ import { keyOf, RetentionTable, type RetentionEntry } from './retention-table.ts
 import { expiryOf, isReleased } from '../../../protocol/objects/retention.ts';
 import type { ExpiryClock } from '../../../runtime/expiry-clock.ts';
 
-export type RetentionChange = RequestOf<typeof blocksContract, 'releases', 'update'>;
+export type RetentionChange = RequestOf<typeof blocksContract.updateRetentionRecord>;
 /** `displaced` retention records are forgotten before their time. */
 type Listener = (added: RetentionRecord[], displaced: RetentionRecord[]) => Promise<void>;
 

@@ -18,7 +18,7 @@ import {
   retentionDigestBytes,
   retentionRecordsPerMessageMax,
 } from '../../../protocol/contracts/blocks-retention.ts';
-import { blocksClient } from '../../../clients/blocks.ts';
+import { blocksContract } from '../../../protocol/contracts/blocks.ts';
 import { groupsContract } from '../../../protocol/contracts/groups.ts';
 import {
   membershipContract,
@@ -77,8 +77,8 @@ export class RetentionSync {
       bus,
       () => (this.#announcements === 0 ? [] : [{ key: '', version: [this.#announcements] }]),
       (peer) =>
-        blocksClient.announceRetentionRecords(
-          bus,
+        bus.ask(
+          blocksContract.announceRetentionRecords,
           { digest: records.table.digest.slice() },
           { peer },
         ),
@@ -130,9 +130,9 @@ export class RetentionSync {
     const request = { releases: [signed] };
     for (const member of this.members.alive())
       if (!holdsData(member))
-        void blocksClient.pushRetentionRecords(bus, request, { peer: member.peer });
+        void bus.ask(blocksContract.pushRetentionRecords, request, { peer: member.peer });
     const replies = await this.#askStores(Infinity, (peer) =>
-      blocksClient.pushRetentionRecords(bus, request, { peer }),
+      bus.ask(blocksContract.pushRetentionRecords, request, { peer }),
     );
     if (replies.length === 0) this.replicate();
     return replies.length;
@@ -158,7 +158,7 @@ export class RetentionSync {
   /** Fetches the retention records of one job or file. */
   async fetch(id: string): Promise<void> {
     const replies = await this.#askStores(storesAskedMax, (peer) =>
-      blocksClient.fetchRetentionRecords(this.bus, { id }, { peer }),
+      this.bus.ask(blocksContract.fetchRetentionRecords, { id }, { peer }),
     );
     for (const { body } of replies) await this.records.accept(body.releases);
   }
@@ -174,7 +174,7 @@ export class RetentionSync {
         const request = { digests: table.digests.slice(), from };
         const options = { peer, timeoutMs: pageTimeoutMs };
         const { body } = unwrap(
-          await blocksClient.pullRetentionRecords(this.bus, request, options),
+          await this.bus.ask(blocksContract.pullRetentionRecords, request, options),
         );
         await this.records.accept(body.releases);
         from = Math.max(from + 1, body.next);

@@ -42,25 +42,24 @@ async function open() {
     const buffers = Array.isArray(data) ? data : [data];
     const request = { name: '', type: '', expires, segments: [...buffers.keys()], ...settings };
     return unwrap(
-      await clock.finish(by.tab.bus.ask(blocksContract, 'objects', 'insert', request, { buffers })),
+      await clock.finish(by.tab.bus.ask(blocksContract.putObject, request, { buffers })),
     ).body;
   };
   const release = async (by: BlocksTab, subject: string, change: Partial<RetentionChange>) =>
     unwrap(
       await clock.finish(
-        by.tab.bus.ask(blocksContract, 'releases', 'update', { subject, expires, ...change }),
+        by.tab.bus.ask(blocksContract.updateRetentionRecord, { subject, expires, ...change }),
       ),
     );
   const heldBy = async ({ tab }: BlocksTab, ...objects: { id: ObjectId }[]) => {
-    const listed = unwrap(
-      await tab.bus.ask(blocksContract, 'objects', 'query', { of: 'all', max: 1_000 }),
-    ).body.objects;
+    const listed = unwrap(await tab.bus.ask(blocksContract.listObjects, { of: 'all', max: 1_000 }))
+      .body.objects;
     return objects.map(({ id }) =>
       listed.some((each) => each.id === id && each.heldHereBytes === each.size),
     );
   };
   const knownTo = async ({ tab }: BlocksTab) =>
-    unwrap(await tab.bus.ask(blocksContract, 'releases', 'query', {})).body.releases;
+    unwrap(await tab.bus.ask(blocksContract.listRetentionRecords, {})).body.releases;
   return { world, clock, expires, ada, bob, donor, store, release, heldBy, knownTo };
 }
 
@@ -100,7 +99,7 @@ describe('a release', () => {
     const forged = { releases: [{ bytes, signature: bytesOf(64) }] };
     unwrap(
       await clock.finish(
-        bob.tab.bus.ask(blocksContract, 'tombstones', 'insert', forged, {
+        bob.tab.bus.ask(blocksContract.pushRetentionRecords, forged, {
           peer: donor.tab.bus.self.peer,
         }),
       ),
@@ -156,12 +155,10 @@ describe('a release', () => {
     await store(ada, buffers, { job: jobOf(ada, 1) });
     const { bus } = ada.tab;
     const settings = { name: '', type: '', expires, job: jobOf(ada, 2) };
-    const { put } = unwrap(await bus.ask(blocksContract, 'puts', 'create', settings)).body;
-    await clock.finish(bus.ask(blocksContract, 'puts', 'insert', { put, data: 0 }, { buffers }));
+    const { put } = unwrap(await bus.ask(blocksContract.beginPut, settings)).body;
+    await clock.finish(bus.ask(blocksContract.addSegment, { put, data: 0 }, { buffers }));
     await release(ada, nonce(1), { state: 'deleted' });
-    const object = unwrap(
-      await clock.finish(bus.ask(blocksContract, 'puts', 'submit', { put })),
-    ).body;
+    const object = unwrap(await clock.finish(bus.ask(blocksContract.finishPut, { put }))).body;
     expect(object.copies).toBe(0);
     await clock.advance(5_000);
     expect(await heldBy(donor, object)).toEqual([true]);
@@ -212,7 +209,7 @@ describe('a full store', () => {
     const request = { ids: [received.id, unread.id], groups: [] };
     unwrap(
       await clock.finish(
-        ada.tab.bus.ask(blocksContract, 'backups', 'create', request, {
+        ada.tab.bus.ask(blocksContract.backUpObjects, request, {
           peer: next.tab.bus.self.peer,
         }),
       ),
@@ -243,7 +240,7 @@ describe('a full store', () => {
     setDonating(true);
     const request = { ids: [result.id], groups: [] };
     const options = { peer: donor.tab.bus.self.peer };
-    await clock.finish(ada.tab.bus.ask(blocksContract, 'backups', 'create', request, options));
+    await clock.finish(ada.tab.bus.ask(blocksContract.backUpObjects, request, options));
     expect(await heldBy(donor, result, received[0]!, received[6]!)).toEqual([true, false, true]);
   });
 

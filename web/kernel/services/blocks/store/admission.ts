@@ -39,7 +39,7 @@ const shareOfAllUndonated = 1 / 2;
 /** The pseudo-identity charged for everything stored here while the user is not donating. */
 const undonatedPayer = 'unasked';
 
-type SliceInsert = RequestOf<typeof blocksContract, 'slices', 'insert'>;
+type SliceInsert = RequestOf<typeof blocksContract.storeSlice>;
 
 export type Admission = ReturnType<typeof createAdmission>;
 

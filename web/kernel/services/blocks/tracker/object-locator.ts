@@ -11,8 +11,7 @@ import {
   type GroupsView,
   type Neighbour,
 } from '../../../protocol/contracts/groups.ts';
-import { trackerClient } from '../../../clients/tracker.ts';
-import type { GroupContacts } from '../../../protocol/contracts/tracker.ts';
+import { trackerContract, type GroupContacts } from '../../../protocol/contracts/tracker.ts';
 import type { Bus } from '../../../service.ts';
 import { findStoreNodes } from '../../../find-store-nodes.ts';
 
@@ -105,7 +104,7 @@ export class ObjectLocator {
   async announced(kind: KeyKind, id: ObjectId): Promise<GroupContacts[]> {
     const lookUp = (key: string) =>
       singleFlight(this.#lookups, key, async () => {
-        const reply = await trackerClient.findGroups(this.bus, { key });
+        const reply = await this.bus.ask(trackerContract.findGroups, { key });
         return reply.ok && reply.value.body.online ? reply.value.body.groups : [];
       });
     return (
@@ -145,7 +144,7 @@ export class ObjectLocator {
     const cached = this.#contacts.get(group);
     if (cached !== undefined && cached.until > this.clock.now())
       return { group, contacts: cached.contacts };
-    const reply = await trackerClient.getContacts(this.bus, { group });
+    const reply = await this.bus.ask(trackerContract.getContacts, { group });
     const contacts =
       reply.ok && reply.value.body.group !== this.bus.self.group() ? reply.value.body.contacts : [];
     this.#cache(group, contacts);

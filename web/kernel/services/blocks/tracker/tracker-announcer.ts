@@ -7,7 +7,7 @@ import { isResultType } from '../../../formats/result-metadata.ts';
 import type { Clock } from '../../../platform.ts';
 import { shardBundleType } from '../../../protocol/objects/shard-bundle.ts';
 import { checkpointType } from '../../../protocol/checkpoints/checkpoint.ts';
-import { trackerClient } from '../../../clients/tracker.ts';
+import { trackerContract } from '../../../protocol/contracts/tracker.ts';
 import { itemsType } from '../../../protocol/objects/object-manifest.ts';
 import { Timer } from '../../../runtime/timer.ts';
 import type { Bus } from '../../../service.ts';
@@ -88,7 +88,7 @@ export class TrackerAnnouncer {
           Number(a.isBundle) - Number(b.isBundle),
       )
       .map(({ key }) => key);
-    void trackerClient.announceKeys(this.bus, { owner: 'blocks', keys, shared: false });
+    void this.bus.ask(trackerContract.announceKeys, { owner: 'blocks', keys, shared: false });
   }
 
   /** @returns whether it should be announced soon */

@@ -3,8 +3,7 @@
 import { bytesOfHex, concatBytes } from '../../../lib/bytes/bytes.ts';
 import type { IdentityId, ObjectId, StoreId } from '../../../lib/ids.ts';
 import { failure, success, type Outcome } from '../../../lib/outcome.ts';
-import { blocksClient } from '../../../clients/blocks.ts';
-import type { Urgency } from '../../../protocol/contracts/blocks.ts';
+import { blocksContract, type Urgency } from '../../../protocol/contracts/blocks.ts';
 import { storesForOthers } from '../../../protocol/contracts/membership.ts';
 import type { ObjectManifest } from '../../../protocol/objects/object-manifest.ts';
 import type { Coder, Platform } from '../../../platform.ts';
@@ -147,7 +146,7 @@ export class SlicePlacer {
     };
     const timeoutMs = transferMs(slice.bytes.length);
     return this.memberView.whileAlive(to.peer, () =>
-      blocksClient.storeSlice(this.bus, body, {
+      this.bus.ask(blocksContract.storeSlice, body, {
         peer: to.peer,
         buffers: [slice.bytes],
         timeoutMs,
@@ -163,7 +162,7 @@ export class SlicePlacer {
   ): Promise<Outcome<unknown>> {
     const options = { peer: to.peer, buffers: [manifest], timeoutMs: transferMs(manifest.length) };
     return this.memberView.whileAlive(to.peer, () =>
-      blocksClient.storeManifest(this.bus, { manifest: 0, ...(slot && { slot }) }, options),
+      this.bus.ask(blocksContract.storeManifest, { manifest: 0, ...(slot && { slot }) }, options),
     );
   }
 
@@ -174,7 +173,7 @@ export class SlicePlacer {
   ): Promise<Outcome<unknown>> {
     const options = { peer: to.peer, buffers: [bytes], timeoutMs: transferMs(bytes.length) };
     return this.memberView.whileAlive(to.peer, () =>
-      blocksClient.storeRecoding(this.bus, { recoding: 0, signature, slot }, options),
+      this.bus.ask(blocksContract.storeRecoding, { recoding: 0, signature, slot }, options),
     );
   }
 

@@ -16,7 +16,16 @@ const pushWaitMs = 2_000;
 
 export function eventHandlers(
   deps: LedgerHandlerDeps,
-): LedgerHandlers<'events' | 'clocks' | 'forks'> {
+): LedgerHandlers<
+  | 'listComputedParts'
+  | 'listMilestones'
+  | 'createEvent'
+  | 'storeEvents'
+  | 'exchangeClocks'
+  | 'compareTreeNode'
+  | 'compareAuthors'
+  | 'fetchForkedEvents'
+> {
   const {
     store,
     members,
@@ -55,53 +64,47 @@ export function eventHandlers(
   }
 
   return {
-    events: {
-      query: async ({ job, from }) => (await logOf(job)).parts(from),
-      lookup: async ({ job, from }) => milestonesOf(await logOf(job), from),
-      create: async ({ job, body, acknowledged, at }) => {
-        const log = router.logFor(await logOf(job), body);
-        if (log === undefined)
-          throw new FaultError('refused', 'These items are no longer leased to this group.');
-        const written = unwrap(await writer.write(log, body, acknowledged, at));
-        if (body.kind === 'setting')
-          await waitAtMost(platform.clock, pushWaitMs, replication.push(log));
-        else if (body.kind === 'withdrawn') void replication.push(log);
-        return written;
-      },
-      insert: async ({ job, ...chunk }, call) => {
-        const log = await logOf(job, call);
-        const { held, fresh, freshIds, refused } = unwrap(
-          await store.events.storeChunk(log, chunk, call.from),
-        );
-        const isForGroup = roles.isPartial(log) || roles.standbyRank(log) !== undefined;
-        if (fresh > 0 && (isOutsider(call) || (call.local && isForGroup))) passOn(log, freshIds);
-        return { held, refused: refused.map(({ at, why }) => ({ at, why: why.slice(0, 200) })) };
-      },
+    listComputedParts: async ({ job, from }) => (await logOf(job)).parts(from),
+    listMilestones: async ({ job, from }) => milestonesOf(await logOf(job), from),
+    createEvent: async ({ job, body, acknowledged, at }) => {
+      const log = router.logFor(await logOf(job), body);
+      if (log === undefined)
+        throw new FaultError('refused', 'These items are no longer leased to this group.');
+      const written = unwrap(await writer.write(log, body, acknowledged, at));
+      if (body.kind === 'setting')
+        await waitAtMost(platform.clock, pushWaitMs, replication.push(log));
+      else if (body.kind === 'withdrawn') void replication.push(log);
+      return written;
     },
-    clocks: {
-      query: async (request, call) => {
-        await whenLoaded(call);
-        const { window, over } = request;
-        if (isOutsider(call) && window?.after && window.after === window.until)
-          await history.readThrough(window.after);
-        recordConcurrency(request, call);
-        const reply = await replyToClocks(store, request);
-        void releases.onOver(over);
-        if (reply.same) antiEntropy.markInSync(call.from);
-        return members.keepsHistory ? reply : { ...reply, lazy: true };
-      },
-      lookup: async ({ prefix, children }, call) => {
-        await whenLoaded(call);
-        return { unlike: await tree.differingChildren(prefix, children) };
-      },
+    storeEvents: async ({ job, ...chunk }, call) => {
+      const log = await logOf(job, call);
+      const { held, fresh, freshIds, refused } = unwrap(
+        await store.events.storeChunk(log, chunk, call.from),
+      );
+      const isForGroup = roles.isPartial(log) || roles.standbyRank(log) !== undefined;
+      if (fresh > 0 && (isOutsider(call) || (call.local && isForGroup))) passOn(log, freshIds);
+      return { held, refused: refused.map(({ at, why }) => ({ at, why: why.slice(0, 200) })) };
     },
-    forks: {
-      query: async ({ job, actors }, call) => ({
-        actors: forkedActors(await logOf(job, call), actors),
-      }),
-      lookup: async (request, call) => ({
-        events: forkedEvents(await logOf(request.job, call), request),
-      }),
+    exchangeClocks: async (request, call) => {
+      await whenLoaded(call);
+      const { window, over } = request;
+      if (isOutsider(call) && window?.after && window.after === window.until)
+        await history.readThrough(window.after);
+      recordConcurrency(request, call);
+      const reply = await replyToClocks(store, request);
+      void releases.onOver(over);
+      if (reply.same) antiEntropy.markInSync(call.from);
+      return members.keepsHistory ? reply : { ...reply, lazy: true };
     },
+    compareTreeNode: async ({ prefix, children }, call) => {
+      await whenLoaded(call);
+      return { unlike: await tree.differingChildren(prefix, children) };
+    },
+    compareAuthors: async ({ job, actors }, call) => ({
+      actors: forkedActors(await logOf(job, call), actors),
+    }),
+    fetchForkedEvents: async (request, call) => ({
+      events: forkedEvents(await logOf(request.job, call), request),
+    }),
   };
 }

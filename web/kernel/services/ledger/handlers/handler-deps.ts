@@ -25,7 +25,7 @@ import type { JobHistory } from '../job-history.ts';
 import type { RetentionFollower } from '../retention-follower.ts';
 
 type AllHandlers = Handlers<typeof ledgerContract>;
-export type LedgerHandlers<Resource extends keyof AllHandlers> = Pick<AllHandlers, Resource>;
+export type LedgerHandlers<Name extends keyof AllHandlers> = Pick<AllHandlers, Name>;
 
 export interface LedgerHandlerDeps {
   readonly context: ServiceContext<typeof ledgerContract>;

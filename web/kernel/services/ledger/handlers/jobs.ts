@@ -4,7 +4,7 @@ import { waitAtMost } from '../../../lib/async/wait-at-most.ts';
 import type { JobId, PeerId } from '../../../lib/ids.ts';
 import { FaultError, unwrap, type Outcome } from '../../../lib/outcome.ts';
 import { jobsMax } from '../../../limits.ts';
-import { blocksClient } from '../../../clients/blocks.ts';
+import { blocksContract } from '../../../protocol/contracts/blocks.ts';
 import type { JobManifest } from '../../../protocol/jobs/job-manifest.ts';
 import { isReleased } from '../../../protocol/objects/retention.ts';
 import { validateJob } from '../events/validation.ts';
@@ -17,7 +17,22 @@ const refusalWaitMs = 2_000;
 
 export function jobHandlers(
   deps: LedgerHandlerDeps,
-): LedgerHandlers<'jobs' | 'archive' | 'finds' | 'objects' | 'replicas' | 'representedGroups'> {
+): LedgerHandlers<
+  | 'storeJob'
+  | 'listJobs'
+  | 'fetchJob'
+  | 'listJobIds'
+  | 'createJob'
+  | 'loadJobs'
+  | 'listJobStates'
+  | 'findJob'
+  | 'findJobs'
+  | 'listObjects'
+  | 'getReplicaRole'
+  | 'syncReplicas'
+  | 'syncWithGroup'
+  | 'listRepresentedGroups'
+> {
   const {
     store,
     members,
@@ -79,124 +94,110 @@ export function jobHandlers(
   }
 
   return {
-    jobs: {
-      insert: async (signed, call) => {
-        await whenLoaded(call);
-        const opened = unwrap(await verifyJob(platform, signed));
-        const isNew = store.index.held(opened.id) === undefined;
-        // The limit applies only to jobs from their submitter. A forwarded job was accepted
-        // elsewhere, so every member should have it.
-        const tooMany = call.identity === opened.manifest.submitter && isNew;
-        const reason = tooMany ? store.submitLimitError(call.identity) : undefined;
-        if (reason !== undefined) throw new FaultError('overloaded', reason, 'job-quota');
-        if (isNew && !members.keepsHistory) await releases.findRoom(opened.manifest.submitter);
-        const { id } = unwrap(await store.storeVerifiedJob(opened));
-        if (isNew && isOutsider(call)) void members.broadcast((peer) => sendJob(peer, signed));
-        return { job: id };
-      },
-      query: async ({ job }) => {
-        await whenLoaded();
-        if (job === undefined) return { jobs: publisher.jobs() };
-        const log = await store.open(job);
-        return {
-          jobs: log === undefined || log.scope !== undefined ? [] : [publisher.summaryOf(log)],
-        };
-      },
-      get: async ({ job }, call) => {
-        if (isOutsider(call)) await history.readThrough(job);
-        const log = await logOf(job, call);
-        if (log.denial !== undefined && !call.local) throw new FaultError('refused', log.denial);
-        if (call.local) await locator.hintObjects(log, log.inputs());
-        return log.signed;
-      },
-      lookup: async (selection, call) => {
-        await whenLoaded(call);
-        const others = isOutsider(call) ? await history.listOthers(selection) : [];
-        const own = finder.jobsOf(selection).map(({ id }) => id);
-        return { jobs: [...new Set([...others, ...own])].slice(0, jobsMax) };
-      },
-      create: async ({ manifest }) => {
-        await whenLoaded();
-        if (manifest.submitter !== self.identity)
-          throw new FaultError(
-            'refused',
-            "The job's submitter does not match this tab's identity.",
-          );
-        const refusal =
-          validateJob(manifest, self.network, platform.clock.wall()) ??
-          store.restrictions.refusalReason('submit', self.identity, manifest);
-        if (refusal !== undefined) throw new FaultError('refused', refusal);
-        try {
-          return await create(manifest);
-        } catch (error) {
-          // Its code and input are stored already, and visitors may have accepted it.
-          const deletion = {
-            subject: manifest.nonce,
-            expires: manifest.expires,
-            softExpiry: manifest.softExpiry,
-            state: 'deleted',
-          } as const;
-          if (error instanceof FaultError && error.subcode === 'job-quota')
-            await blocksClient.updateRetentionRecord(deps.context, deletion);
-          throw error;
-        }
-      },
+    storeJob: async (signed, call) => {
+      await whenLoaded(call);
+      const opened = unwrap(await verifyJob(platform, signed));
+      const isNew = store.index.held(opened.id) === undefined;
+      // The limit applies only to jobs from their submitter. A forwarded job was accepted
+      // elsewhere, so every member should have it.
+      const tooMany = call.identity === opened.manifest.submitter && isNew;
+      const reason = tooMany ? store.submitLimitError(call.identity) : undefined;
+      if (reason !== undefined) throw new FaultError('overloaded', reason, 'job-quota');
+      if (isNew && !members.keepsHistory) await releases.findRoom(opened.manifest.submitter);
+      const { id } = unwrap(await store.storeVerifiedJob(opened));
+      if (isNew && isOutsider(call)) void members.broadcast((peer) => sendJob(peer, signed));
+      return { job: id };
     },
-    archive: {
-      get: async (selection) => {
-        await whenLoaded();
-        await history.load(selection);
-        return {};
-      },
-      query: async () => {
-        await whenLoaded();
-        const full = store.index
-          .select()
-          .filter((job) => !(job instanceof JobLog && roles.isPartial(job)));
-        return { jobs: full.map(({ id, state, size }) => ({ id, state, events: size })) };
-      },
+    listJobs: async ({ job }) => {
+      await whenLoaded();
+      if (job === undefined) return { jobs: publisher.jobs() };
+      const log = await store.open(job);
+      return {
+        jobs: log === undefined || log.scope !== undefined ? [] : [publisher.summaryOf(log)],
+      };
     },
-    finds: {
-      lookup: async ({ job }, call) => {
-        if (isOutsider(call)) return (await logOf(job, call)).signed;
-        await whenLoaded(call);
-        await history.readThrough(job);
-        const log = await finder.find(job);
-        roleChanged(log);
-        await locator.hintObjects(log, log.inputs());
-        return log.signed;
-      },
-      query: async ({ submitter, background }, call) => {
-        await whenLoaded(call);
-        const unfinished = background && !platform.storage.durable;
-        if (!isOutsider(call))
-          await finder.findAll({ submitter, ...(unfinished && { unfinished }) });
-        return { jobs: finder.latestOf(submitter) };
-      },
+    fetchJob: async ({ job }, call) => {
+      if (isOutsider(call)) await history.readThrough(job);
+      const log = await logOf(job, call);
+      if (log.denial !== undefined && !call.local) throw new FaultError('refused', log.denial);
+      if (call.local) await locator.hintObjects(log, log.inputs());
+      return log.signed;
     },
-    objects: {
-      get: async ({ job, resultsFrom = Infinity }) => {
-        const log = await permittedLogOf(job);
-        const results = Array.from(log.computed(resultsFrom), ({ event: { body } }) => ({
-          id: body.result,
-          items: body.range,
-          bundledIn: body.shard?.groups,
-        })).filter(({ items }) => !isReleased(log.release, items));
-        return { inputs: [...new Set(log.inputs(log.release))], results, next: log.size };
-      },
+    listJobIds: async (selection, call) => {
+      await whenLoaded(call);
+      const others = isOutsider(call) ? await history.listOthers(selection) : [];
+      const own = finder.jobsOf(selection).map(({ id }) => id);
+      return { jobs: [...new Set([...others, ...own])].slice(0, jobsMax) };
     },
-    replicas: {
-      get: async ({ job }) => {
-        const log = await permittedLogOf(job);
-        return { ...replication.roleIn(log), homes: [...log.fold.homes] };
-      },
-      update: async ({ job }) => ({ groups: await replication.syncHomes(await logOf(job)) }),
-      create: async ({ job, group, peer }) => {
-        if (!(await groups.sync(await permittedLogOf(job), group, peer)))
-          throw new FaultError('unreachable', 'The peer did not accept the job.');
-        return {};
-      },
+    createJob: async ({ manifest }) => {
+      await whenLoaded();
+      if (manifest.submitter !== self.identity)
+        throw new FaultError('refused', "The job's submitter does not match this tab's identity.");
+      const refusal =
+        validateJob(manifest, self.network, platform.clock.wall()) ??
+        store.restrictions.refusalReason('submit', self.identity, manifest);
+      if (refusal !== undefined) throw new FaultError('refused', refusal);
+      try {
+        return await create(manifest);
+      } catch (error) {
+        // Its code and input are stored already, and visitors may have accepted it.
+        const deletion = {
+          subject: manifest.nonce,
+          expires: manifest.expires,
+          softExpiry: manifest.softExpiry,
+          state: 'deleted',
+        } as const;
+        if (error instanceof FaultError && error.subcode === 'job-quota')
+          await deps.context.ask(blocksContract.updateRetentionRecord, deletion);
+        throw error;
+      }
     },
-    representedGroups: { query: () => ({ groups: roles.view?.answersFor ?? [self.group()] }) },
+    loadJobs: async (selection) => {
+      await whenLoaded();
+      await history.load(selection);
+      return {};
+    },
+    listJobStates: async () => {
+      await whenLoaded();
+      const full = store.index
+        .select()
+        .filter((job) => !(job instanceof JobLog && roles.isPartial(job)));
+      return { jobs: full.map(({ id, state, size }) => ({ id, state, events: size })) };
+    },
+    findJob: async ({ job }, call) => {
+      if (isOutsider(call)) return (await logOf(job, call)).signed;
+      await whenLoaded(call);
+      await history.readThrough(job);
+      const log = await finder.find(job);
+      roleChanged(log);
+      await locator.hintObjects(log, log.inputs());
+      return log.signed;
+    },
+    findJobs: async ({ submitter, background }, call) => {
+      await whenLoaded(call);
+      const unfinished = background && !platform.storage.durable;
+      if (!isOutsider(call)) await finder.findAll({ submitter, ...(unfinished && { unfinished }) });
+      return { jobs: finder.latestOf(submitter) };
+    },
+    listObjects: async ({ job, resultsFrom = Infinity }) => {
+      const log = await permittedLogOf(job);
+      const results = Array.from(log.computed(resultsFrom), ({ event: { body } }) => ({
+        id: body.result,
+        items: body.range,
+        bundledIn: body.shard?.groups,
+      })).filter(({ items }) => !isReleased(log.release, items));
+      return { inputs: [...new Set(log.inputs(log.release))], results, next: log.size };
+    },
+    getReplicaRole: async ({ job }) => {
+      const log = await permittedLogOf(job);
+      return { ...replication.roleIn(log), homes: [...log.fold.homes] };
+    },
+    syncReplicas: async ({ job }) => ({ groups: await replication.syncHomes(await logOf(job)) }),
+    syncWithGroup: async ({ job, group, peer }) => {
+      if (!(await groups.sync(await permittedLogOf(job), group, peer)))
+        throw new FaultError('unreachable', 'The peer did not accept the job.');
+      return {};
+    },
+    listRepresentedGroups: () => ({ groups: roles.view?.answersFor ?? [self.group()] }),
   };
 }

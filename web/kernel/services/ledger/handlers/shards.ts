@@ -7,11 +7,10 @@ import type { RequestOf } from '../../../protocol/contract.ts';
 import {
   freeSpansMax,
   type RootStatus,
-  type shardResources,
+  type shardOperations,
   type ShardStatus,
 } from '../../../protocol/contracts/ledger-shards.ts';
-import { ledgerClient } from '../../../clients/ledger.ts';
-import type { ledgerContract } from '../../../protocol/contracts/ledger.ts';
+import { ledgerContract } from '../../../protocol/contracts/ledger.ts';
 import type { VectorClock } from '../../../protocol/jobs/ledger-event.ts';
 import { previousGroupsMax, shardFragmentsMax } from '../../../protocol/jobs/shard.ts';
 import { WithBuffers, type Call, type Handlers, type ServiceContext } from '../../../service.ts';
@@ -87,13 +86,13 @@ function shardStatus({ log, shard, confirmedAt }: LocalShard, now: number): Shar
 export function shardHandlers(
   context: ServiceContext<Ledger>,
   { members, election, shards, router, bundles, logOf }: ShardHandlerDeps,
-): Pick<Handlers<Ledger>, keyof typeof shardResources | 'deliveries'> {
+): Pick<Handlers<Ledger>, keyof typeof shardOperations | 'listDeliveries' | 'readDelivery'> {
   async function forward(
     peer: PeerId,
     root: JobLog,
-    update: RequestOf<Ledger, 'shards', 'update'>,
+    update: RequestOf<Ledger['updateShards']>,
   ): Promise<void> {
-    const send = () => ledgerClient.updateShards(context, update, { peer });
+    const send = () => context.ask(ledgerContract.updateShards, update, { peer });
     const reply = await send();
     if (reply.ok && peer === election.agent()) {
       const closed = update.shards.filter(({ lease }) => reply.value.body.closed.includes(lease));
@@ -104,88 +103,76 @@ export function shardHandlers(
       );
     }
     if (reply.ok || reply.fault.code !== 'not-found') return;
-    if ((await ledgerClient.storeJob(context, root.signed, { peer })).ok) await send();
+    if ((await context.ask(ledgerContract.storeJob, root.signed, { peer })).ok) await send();
   }
 
   return {
-    history: {
-      query: async ({ job, from }) => ({
-        ...leaseChanges(await logOf(job), from),
-        now: context.platform.clock.wall(),
-      }),
+    listLeaseChanges: async ({ job, from }) => ({
+      ...leaseChanges(await logOf(job), from),
+      now: context.platform.clock.wall(),
+    }),
+    listDeliveries: async ({ job }) => ({ deliveries: countedDeliveries(await logOf(job)) }),
+    readDelivery: async ({ job, event, ranges }) =>
+      readDelivery(bundles, await logOf(job), event, ranges),
+    getCoordinator: async ({ job }) => ({ peer: election.leader(await logOf(job)) }),
+    getAgent: () => ({ peer: election.agent() }),
+    listLeases: async ({ job, groups }) => {
+      const root = await logOf(job);
+      const status = rootStatus(root, context.self.identity, groups);
+      return { ...status, queuesDirectly: router.queuesDirectly(root) };
     },
-    deliveries: {
-      query: async ({ job }) => ({ deliveries: countedDeliveries(await logOf(job)) }),
-      get: async ({ job, event, ranges }) => readDelivery(bundles, await logOf(job), event, ranges),
+    listPreviousGroups: async ({ job, ranges }) => {
+      const root = await logOf(job);
+      const named = shards
+        .of(root)
+        .flatMap(({ shard }) => (intersect(ranges, shard.open).length > 0 ? shard.previous : []));
+      return {
+        groups: [...new Set([...named, ...root.fold.leases.holdersOf(ranges)])].slice(
+          0,
+          previousGroupsMax,
+        ),
+      };
     },
-    leaders: {
-      get: async ({ job }) => ({ peer: election.leader(await logOf(job)) }),
-      lookup: () => ({ peer: election.agent() }),
+    listMissingSettings: async ({ job, clock }) => {
+      const [events = []] = batchSignedEvents(
+        (await logOf(job)).settingsMissingFrom(IntervalClock.from(clock)),
+      );
+      return { events };
     },
-    leases: {
-      query: async ({ job, groups }) => {
-        const root = await logOf(job);
-        const status = rootStatus(root, context.self.identity, groups);
-        return { ...status, queuesDirectly: router.queuesDirectly(root) };
-      },
-      lookup: async ({ job, ranges }) => {
-        const root = await logOf(job);
-        const named = shards
-          .of(root)
-          .flatMap(({ shard }) => (intersect(ranges, shard.open).length > 0 ? shard.previous : []));
-        return {
-          groups: [...new Set([...named, ...root.fold.leases.holdersOf(ranges)])].slice(
-            0,
-            previousGroupsMax,
-          ),
-        };
-      },
+    listShards: async ({ job }) => {
+      const root = await logOf(job);
+      const locals = shards.of(root);
+      return {
+        shards: locals.map((local) => shardStatus(local, context.platform.clock.now())),
+        homes: locals.at(-1)?.homes ?? [...root.fold.homes],
+        clock: root.clock.toRecord() as VectorClock,
+      };
     },
-    settings: {
-      query: async ({ job, clock }) => {
-        const [events = []] = batchSignedEvents(
-          (await logOf(job)).settingsMissingFrom(IntervalClock.from(clock)),
-        );
-        return { events };
-      },
+    updateShards: async (update, call) => {
+      if (!call.local && !members.has(call.from))
+        throw new FaultError('refused', 'Only a member of this group may assign its shards.');
+      const root = await logOf(update.job, call);
+      shards.update(root, update.homes, update.shards);
+      if (call.local) for (const { peer } of members.others) void forward(peer, root, update);
+      return {
+        closed: update.shards
+          .filter((shard) => shards.isClosed(root, shard))
+          .map(({ lease }) => lease),
+      };
     },
-    shards: {
-      query: async ({ job }) => {
-        const root = await logOf(job);
-        const locals = shards.of(root);
-        return {
-          shards: locals.map((local) => shardStatus(local, context.platform.clock.now())),
-          homes: locals.at(-1)?.homes ?? [...root.fold.homes],
-          clock: root.clock.toRecord() as VectorClock,
-        };
-      },
-      update: async (update, call) => {
-        if (!call.local && !members.has(call.from))
-          throw new FaultError('refused', 'Only a member of this group may assign its shards.');
-        const root = await logOf(update.job, call);
-        shards.update(root, update.homes, update.shards);
-        if (call.local) for (const { peer } of members.others) void forward(peer, root, update);
-        return {
-          closed: update.shards
-            .filter((shard) => shards.isClosed(root, shard))
-            .map(({ lease }) => lease),
-        };
-      },
+    exportBundle: async ({ job, lease }) => {
+      const local = shards.of(await logOf(job)).find(({ shard }) => shard.lease === lease);
+      if (local === undefined) throw new FaultError('not-found', 'The shard is closed.');
+      const { header, spans } = packBundleHeader(local.log, local.shard.open);
+      return new WithBuffers(
+        {
+          header: 0,
+          spans: spans.map((span) => ({ range: span.range, results: resultObjectsOf(span) })),
+        },
+        [header],
+      );
     },
-    bundles: {
-      get: async ({ job, lease }) => {
-        const local = shards.of(await logOf(job)).find(({ shard }) => shard.lease === lease);
-        if (local === undefined) throw new FaultError('not-found', 'The shard is closed.');
-        const { header, spans } = packBundleHeader(local.log, local.shard.open);
-        return new WithBuffers(
-          {
-            header: 0,
-            spans: spans.map((span) => ({ range: span.range, results: resultObjectsOf(span) })),
-          },
-          [header],
-        );
-      },
-      lookup: async ({ job, delivery }) => unwrap(await bundles.verify(await logOf(job), delivery)),
-    },
+    verifyBundle: async ({ job, delivery }) =>
+      unwrap(await bundles.verify(await logOf(job), delivery)),
   };
 }

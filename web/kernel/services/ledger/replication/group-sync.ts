@@ -3,8 +3,8 @@ import { GroupCaller } from '../../../group-caller.ts';
 import type { EventId, GroupId, JobId, PeerId } from '../../../lib/ids.ts';
 import { IntervalClock } from '../../../lib/distributed/interval-clock.ts';
 import { failure, success, type Outcome } from '../../../lib/outcome.ts';
-import { ledgerClient } from '../../../clients/ledger.ts';
-import { trackerClient } from '../../../clients/tracker.ts';
+import { ledgerContract } from '../../../protocol/contracts/ledger.ts';
+import { trackerContract } from '../../../protocol/contracts/tracker.ts';
 import type { Bus } from '../../../service.ts';
 import type { AntiEntropy } from '../sync/anti-entropy.ts';
 import type { LedgerStore } from '../storage/ledger-store.ts';
@@ -46,7 +46,7 @@ export class GroupSync {
 
   /** Other groups that have announced `key`. */
   async announcers(key: string): Promise<GroupId[]> {
-    const found = await trackerClient.findGroups(this.bus, { key });
+    const found = await this.bus.ask(trackerContract.findGroups, { key });
     const groups = found.ok ? found.value.body.groups : [];
     for (const { group, contacts } of groups) this.caller.suggest(group, contacts[0]);
     return groups.map(({ group }) => group);
@@ -54,7 +54,7 @@ export class GroupSync {
 
   async #exchange(log: JobLog, group: GroupId, peer: PeerId): Promise<Outcome<void>> {
     // A cached contact may have changed groups.
-    const checking = ledgerClient.listRepresentedGroups(this.bus, {}, { peer, timeoutMs });
+    const checking = this.bus.ask(ledgerContract.listRepresentedGroups, {}, { peer, timeoutMs });
     const pulled = await this.#pull(log, group, peer);
     if (!pulled.ok) return pulled;
     const aliases = await checking;
@@ -87,7 +87,7 @@ export class GroupSync {
         clocks: [ours],
         over: [],
       };
-      const reply = await ledgerClient.exchangeClocks(this.bus, query, {
+      const reply = await this.bus.ask(ledgerContract.exchangeClocks, query, {
         peer,
         timeoutMs,
       });

@@ -2,13 +2,12 @@
 import { waitAtMost } from '../../../lib/async/wait-at-most.ts';
 import type { GroupId, IdentityId, JobId } from '../../../lib/ids.ts';
 import { FaultError, failure, unwrap } from '../../../lib/outcome.ts';
-import { ledgerClient } from '../../../clients/ledger.ts';
 import {
+  ledgerContract,
   foundJobsMax,
-  type ledgerContract,
   type JobSelection,
 } from '../../../protocol/contracts/ledger.ts';
-import { trackerClient } from '../../../clients/tracker.ts';
+import { trackerContract } from '../../../protocol/contracts/tracker.ts';
 import type { SignedJob } from '../../../protocol/jobs/job-manifest.ts';
 import { Timer } from '../../../runtime/timer.ts';
 import type { ServiceContext } from '../../../service.ts';
@@ -62,7 +61,7 @@ export class JobFinder {
   start(): void {
     this.#isLoaded = true;
     if (this.roles.isStoreNode)
-      void trackerClient.announceKeys(this.context, {
+      void this.context.ask(trackerContract.announceKeys, {
         owner: 'store node',
         keys: [storeNodeKey],
         shared: false,
@@ -100,7 +99,7 @@ export class JobFinder {
 
   #announceHistory(): void {
     const jobs = this.#announcesHistory ? this.jobsOf({}).filter(({ ended }) => ended) : [];
-    void trackerClient.announceKeys(this.context, {
+    void this.context.ask(trackerContract.announceKeys, {
       owner: 'history',
       keys: keysOf(jobs),
       shared: false,
@@ -112,7 +111,7 @@ export class JobFinder {
     this.#announced = new Set(logs.map(({ id }) => id));
     const keys = keysOf(logs);
     // A store node serves jobs that the rest of its group does not.
-    void trackerClient.announceKeys(this.context, {
+    void this.context.ask(trackerContract.announceKeys, {
       owner: 'ledger',
       keys,
       shared: !this.roles.isStoreNode,
@@ -213,7 +212,7 @@ export class JobFinder {
 
   async #list(selection: JobSelection, group: GroupId): Promise<JobId[]> {
     const reply = await this.groups.caller.call(group, (peer) =>
-      ledgerClient.listJobIds(this.context, selection, { peer, timeoutMs }),
+      this.context.ask(ledgerContract.listJobIds, selection, { peer, timeoutMs }),
     );
     return reply.ok ? reply.value.body.jobs : [];
   }
@@ -223,7 +222,7 @@ export class JobFinder {
     const matches = ({ id, manifest }: VerifiedJob) =>
       id === job && (submitter === undefined || manifest.submitter === submitter);
     const stored = await this.groups.caller.call(group, async (peer) => {
-      const reply = await ledgerClient.fetchJob(this.context, { job }, { peer, timeoutMs });
+      const reply = await this.context.ask(ledgerContract.fetchJob, { job }, { peer, timeoutMs });
       const opened = reply.ok ? await verifyJob(this.context.platform, reply.value.body) : reply;
       if (!opened.ok) return opened;
       return matches(opened.value)

@@ -9,7 +9,7 @@ import type { GroupId } from '../../../lib/ids.ts';
 import { rankByRendezvous } from '../../../lib/distributed/rendezvous-hashing.ts';
 import { ackStoresMin, takeoverAfterMs } from '../../../limits.ts';
 import type { ledgerContract } from '../../../protocol/contracts/ledger.ts';
-import { trackerClient } from '../../../clients/tracker.ts';
+import { trackerContract } from '../../../protocol/contracts/tracker.ts';
 import { standbysMax } from '../../../protocol/jobs/shard.ts';
 import type { ServiceContext } from '../../../service.ts';
 import { jobTrackerKey, type GroupSync } from './group-sync.ts';
@@ -156,7 +156,7 @@ export class JobReplica {
     const { fold, id } = this.log;
     this.#searchAt = Infinity;
     const isOther = (group: GroupId) => !roles.answersFor(group) && !this.#links.has(group);
-    const found = await trackerClient.findGroups(this.host.context, {
+    const found = await this.host.context.ask(trackerContract.findGroups, {
       key: jobTrackerKey(id),
     });
     const announcers =
@@ -227,7 +227,7 @@ export class JobReplica {
       return this.#claimHome(standbys.filter((group) => !roles.answersFor(group)));
     // An older job moves permanently, so its home must be gone and not merely out of this tab's
     // reach.
-    const found = await trackerClient.getContacts(context, { group: home });
+    const found = await context.ask(trackerContract.getContacts, { group: home });
     if (found.ok && found.value.body.online && found.value.body.contacts.length > 0) {
       this.#links.delete(home);
       return;

@@ -1,8 +1,7 @@
 // Gives the blocks service location hints for a job's objects: its homes, and the groups that
 // announce the job.
 import type { GroupId, ObjectId } from '../../../lib/ids.ts';
-import { blocksClient } from '../../../clients/blocks.ts';
-import { locationsPerUpdateMax } from '../../../protocol/contracts/blocks.ts';
+import { blocksContract, locationsPerUpdateMax } from '../../../protocol/contracts/blocks.ts';
 import type { DecidedSpan, ledgerContract } from '../../../protocol/contracts/ledger.ts';
 import type { ServiceContext } from '../../../service.ts';
 import { resultObjectsOf } from '../sharding/bundle-header.ts';
@@ -72,7 +71,7 @@ export class ObjectLocator {
       .filter((group) => !this.roles.answersFor(group))
       .slice(0, groupsMax);
     for (let at = 0; at < ids.length && groups.length > 0; at += locationsPerUpdateMax)
-      await blocksClient.hintLocations(this.context, {
+      await this.context.ask(blocksContract.hintLocations, {
         groups,
         ids: ids.slice(at, at + locationsPerUpdateMax),
       });

@@ -8,7 +8,7 @@ import type { IdentityId, ObjectId } from '../../../lib/ids.ts';
 import { failure, success, type Outcome } from '../../../lib/outcome.ts';
 import { countItems, intersect, subtract } from '../../../lib/collections/range-list.ts';
 import type { Platform } from '../../../platform.ts';
-import { blocksClient } from '../../../clients/blocks.ts';
+import { blocksContract } from '../../../protocol/contracts/blocks.ts';
 import type { ReplyOf } from '../../../protocol/contract.ts';
 import type { DecidedSpan, ledgerContract } from '../../../protocol/contracts/ledger.ts';
 import type { Range } from '../../../protocol/schemas.ts';
@@ -78,7 +78,7 @@ export class ShardBundleReader {
     const bundle = await entry.bundle;
     // The blocks service may have evicted the bundle's index meanwhile.
     if (bundle.ok && entry === cached)
-      await blocksClient.openBundle(this.bus, {
+      await this.bus.ask(blocksContract.openBundle, {
         id: delivery.bundle,
         groups: delivery.groups,
       });
@@ -99,7 +99,7 @@ export class ShardBundleReader {
   async verify(
     root: JobLog,
     delivery: Delivery,
-  ): Promise<Outcome<ReplyOf<typeof ledgerContract, 'bundles', 'lookup'>>> {
+  ): Promise<Outcome<ReplyOf<typeof ledgerContract.verifyBundle>>> {
     const bundle = await this.#load(root, delivery);
     if (!bundle.ok) return bundle;
     let tookMs = 0;
@@ -154,8 +154,8 @@ export class ShardBundleReader {
 
   async #load(root: JobLog, delivery: Delivery): Promise<Outcome<VerifiedShardBundle>> {
     const { bundle: id, groups, ranges } = delivery;
-    const reply = await blocksClient.openBundle(
-      this.bus,
+    const reply = await this.bus.ask(
+      blocksContract.openBundle,
       { id, groups },
       { timeoutMs: fetchTimeoutMs },
     );

@@ -10,8 +10,7 @@ import type { GroupId, IdentityId, JobId } from '../../../lib/ids.ts';
 import { countItems, intersect } from '../../../lib/collections/range-list.ts';
 import { encodeWire } from '../../../lib/encoding/wire-codec.ts';
 import type { Platform } from '../../../platform.ts';
-import { blocksClient } from '../../../clients/blocks.ts';
-import { objectsDroppedMax } from '../../../protocol/contracts/blocks.ts';
+import { blocksContract, objectsDroppedMax } from '../../../protocol/contracts/blocks.ts';
 import { reportsMax } from '../../../protocol/contracts/shards.ts';
 import { type Shard } from '../../../protocol/jobs/shard.ts';
 import type { Bus } from '../../../service.ts';
@@ -175,7 +174,7 @@ export class LocalShards {
       by: event.identity,
     }));
     for (let at = 0; at < results.length; at += objectsDroppedMax)
-      void blocksClient.dropBundled(this.bus, {
+      void this.bus.ask(blocksContract.dropBundled, {
         results: results.slice(at, at + objectsDroppedMax),
       });
     void this.store

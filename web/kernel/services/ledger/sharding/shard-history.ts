@@ -62,7 +62,7 @@ export async function readDelivery(
   root: JobLog,
   event: EventId,
   within?: readonly Range[],
-): Promise<ReplyOf<typeof ledgerContract, 'deliveries', 'get'>> {
+): Promise<ReplyOf<typeof ledgerContract.readDelivery>> {
   const delivery = root.fold.has(event) ? deliveryOf(root.computedBody(event)) : undefined;
   if (delivery === undefined) throw new FaultError('not-found', 'The job has no such delivery.');
   const { log, missing } = unwrap(await bundles.open(root, delivery));

@@ -7,8 +7,11 @@ import type { Outcome } from '../../../lib/outcome.ts';
 import { clockExchangeEveryMs, groupPeersMax, recentJobsMax } from '../../../limits.ts';
 import { pacedEvery } from '../../../pace.ts';
 import type { Platform } from '../../../platform.ts';
-import { ledgerClient } from '../../../clients/ledger.ts';
-import { forkNumbersMax, type JobSelection } from '../../../protocol/contracts/ledger.ts';
+import {
+  ledgerContract,
+  forkNumbersMax,
+  type JobSelection,
+} from '../../../protocol/contracts/ledger.ts';
 import type { ScopedBus } from '../../../service.ts';
 import { isUnfinished } from '../storage/job-index.ts';
 import type { LedgerStore } from '../storage/ledger-store.ts';
@@ -164,7 +167,7 @@ export class AntiEntropy {
 
   async #probe(peer: PeerId): Promise<ClocksReply | undefined> {
     const request = { jobsKnown: this.store.index.digest, window: null, clocks: [], over: [] };
-    const reply = await ledgerClient.exchangeClocks(this.bus, request, { peer });
+    const reply = await this.bus.ask(ledgerContract.exchangeClocks, request, { peer });
     return reply.ok ? reply.value.body : undefined;
   }
 
@@ -239,8 +242,8 @@ export class AntiEntropy {
     if (few && !forceTree) return this.#exchangeRange(round, rangeOfPrefix(prefix));
     if (!this.#takeRequest(round)) return false;
     const children = await this.tree.children(prefix);
-    const reply = await ledgerClient.compareTreeNode(
-      this.bus,
+    const reply = await this.bus.ask(
+      ledgerContract.compareTreeNode,
       { prefix, children },
       { peer: round.peer },
     );
@@ -272,7 +275,7 @@ export class AntiEntropy {
         over,
         ...(only && { only }),
       };
-      const reply = await ledgerClient.exchangeClocks(this.bus, request, { peer });
+      const reply = await this.bus.ask(ledgerContract.exchangeClocks, request, { peer });
       if (!reply.ok) return false;
       const response = reply.value.body;
       this.listener.over(response.over);
@@ -348,7 +351,11 @@ export class AntiEntropy {
    */
   async findForks(peer: PeerId, log: JobLog): Promise<void> {
     const actors = Object.fromEntries(log.actorDigests()) as Record<PeerId, string>;
-    const asked = await ledgerClient.compareAuthors(this.bus, { job: log.id, actors }, { peer });
+    const asked = await this.bus.ask(
+      ledgerContract.compareAuthors,
+      { job: log.id, actors },
+      { peer },
+    );
     if (!asked.ok) return;
     for (const actor of asked.value.body.actors.slice(0, forkedActorsMax)) {
       this.platform.report(
@@ -360,8 +367,8 @@ export class AntiEntropy {
       for (let from = 1; from <= highest; from += forkNumbersMax) {
         const count = Math.min(forkNumbersMax, highest - from + 1);
         const digests = log.digestsOf(actor, from, count);
-        const found = await ledgerClient.fetchForkedEvents(
-          this.bus,
+        const found = await this.bus.ask(
+          ledgerContract.fetchForkedEvents,
           { job: log.id, actor, from, digests },
           { peer },
         );

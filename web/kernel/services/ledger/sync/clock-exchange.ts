@@ -15,9 +15,9 @@ import type { ExchangeEntry, JobLog } from '../storage/job-log.ts';
 import type { HeldJob } from '../storage/archived-job.ts';
 
 type L = typeof ledgerContract;
-export type ClocksRequest = RequestOf<L, 'clocks', 'query'>;
-export type ClocksReply = ReplyOf<L, 'clocks', 'query'>;
-export type ForksRequest = RequestOf<L, 'forks', 'lookup'>;
+export type ClocksRequest = RequestOf<L['exchangeClocks']>;
+export type ClocksReply = ReplyOf<L['exchangeClocks']>;
+export type ForksRequest = RequestOf<L['fetchForkedEvents']>;
 
 const clocksPerExchangeMax = 256;
 const jobsPerReplyMax = 64;

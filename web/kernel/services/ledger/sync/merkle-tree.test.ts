@@ -48,7 +48,7 @@ it('finds differences hidden behind equal XOR digests', async () => {
   const hidden = new Set(withSumZero(events));
   const take = async (tab: LedgerTab, some: readonly VerifiedEvent[]) => {
     const taken = group.clock.finish(
-      tab.bus.ask(ledgerContract, 'events', 'insert', {
+      tab.bus.ask(ledgerContract.storeEvents, {
         job,
         events: some.map(({ signed }) => signed),
       }),

@@ -36,13 +36,7 @@ async function group() {
   const job = await cluster.createJob(ada, 10);
   const bring = (packed: Uint8Array) =>
     cluster.clock.finish(
-      mal.bus.ask(
-        ledgerContract,
-        'events',
-        'insert',
-        { job, events: [], packed },
-        { peer: ada.peer },
-      ),
+      mal.bus.ask(ledgerContract.storeEvents, { job, events: [], packed }, { peer: ada.peer }),
     );
   return { cluster, ada, bob, mal, job, bring };
 }

@@ -16,11 +16,9 @@ import { parse } from '../../../lib/encoding/fast-validate.ts';
 import { decodeWire, encodeWire } from '../../../lib/encoding/wire-codec.ts';
 import { ackStoresMin, goneAfterMs } from '../../../limits.ts';
 import type { WriteOp } from '../../../platform.ts';
-import { blocksClient } from '../../../clients/blocks.ts';
-import { objectsDroppedMax } from '../../../protocol/contracts/blocks.ts';
+import { blocksContract, objectsDroppedMax } from '../../../protocol/contracts/blocks.ts';
 import type { Member } from '../../../protocol/contracts/membership.ts';
-import { queueClient } from '../../../clients/queue.ts';
-import { checkpointsPerReplyMax, type queueContract } from '../../../protocol/contracts/queue.ts';
+import { queueContract, checkpointsPerReplyMax } from '../../../protocol/contracts/queue.ts';
 import {
   checkpointSchema,
   checkpointStatement,
@@ -115,7 +113,7 @@ export class CheckpointStore {
     const acknowledgers = new Set<string>();
     return new Promise((resolve) => {
       const requests = peers.map(async ({ peer, identity }) => {
-        const reply = await queueClient.storeCheckpoint(this.context, checkpoint, { peer });
+        const reply = await this.context.ask(queueContract.storeCheckpoint, checkpoint, { peer });
         if (reply.ok) acknowledgers.add(identity);
         if (acknowledgers.size >= needed) resolve(true);
       });
@@ -220,8 +218,8 @@ export class CheckpointStore {
   ): Promise<Checkpoint[][]> {
     const replies = await Promise.all(
       members.map(({ peer }) =>
-        queueClient.listCheckpoints(
-          this.context,
+        this.context.ask(
+          queueContract.listCheckpoints,
           { job, range: [first, end] },
           { peer, timeoutMs },
         ),
@@ -256,7 +254,7 @@ export class CheckpointStore {
   async queryGroupTrail(head: Checkpoint): Promise<Checkpoint[]> {
     const replies = await Promise.all(
       this.#others().map(({ peer }) =>
-        queueClient.getTrail(this.context, head, {
+        this.context.ask(queueContract.getTrail, head, {
           peer,
           timeoutMs: queryTimeoutMs,
         }),
@@ -317,7 +315,7 @@ export class CheckpointStore {
     for (const id of ids) this.#dropped.add(id);
     evictOldest(this.#dropped, learnedMax);
     for (let at = 0; at < ids.length; at += objectsDroppedMax)
-      void blocksClient.banObjects(this.context, {
+      void this.context.ask(blocksContract.banObjects, {
         ids: ids.slice(at, at + objectsDroppedMax),
         type: checkpointType,
       });

@@ -3,9 +3,9 @@
 import { GroupCaller } from '../../../group-caller.ts';
 import type { JobId } from '../../../lib/ids.ts';
 import { objectsOf, type Checkpoint } from '../../../protocol/checkpoints/checkpoint.ts';
-import { blocksClient } from '../../../clients/blocks.ts';
-import { ledgerClient } from '../../../clients/ledger.ts';
-import { queueClient } from '../../../clients/queue.ts';
+import { blocksContract } from '../../../protocol/contracts/blocks.ts';
+import { ledgerContract } from '../../../protocol/contracts/ledger.ts';
+import { queueContract } from '../../../protocol/contracts/queue.ts';
 import type { Range } from '../../../protocol/schemas.ts';
 import type { Bus } from '../../../service.ts';
 
@@ -18,7 +18,7 @@ export async function fetchRemoteCheckpoints(
   job: JobId,
   [first, end]: Range,
 ): Promise<Checkpoint[]> {
-  const holders = await ledgerClient.listPreviousGroups(bus, {
+  const holders = await bus.ask(ledgerContract.listPreviousGroups, {
     job,
     ranges: [[first, end]],
   });
@@ -27,13 +27,13 @@ export async function fetchRemoteCheckpoints(
     : [];
   const requests = groups.map(async (group) => {
     const reply = await new GroupCaller(bus).call(group, (peer) =>
-      queueClient.listCheckpoints(bus, { job, range: [first, end] }, { peer, timeoutMs }),
+      bus.ask(queueContract.listCheckpoints, { job, range: [first, end] }, { peer, timeoutMs }),
     );
     return reply.ok ? reply.value.body.checkpoints : [];
   });
   const checkpoints = (await Promise.all(requests)).flat();
   for (const checkpoint of checkpoints)
-    await blocksClient.hintLocations(bus, {
+    await bus.ask(blocksContract.hintLocations, {
       ids: [...objectsOf(checkpoint)],
       groups,
     });

@@ -11,8 +11,7 @@ import {
   leaseOwnerShare,
   leaseRenewEveryMs,
 } from '../../../limits.ts';
-import { queueClient } from '../../../clients/queue.ts';
-import type { queueContract, Claim } from '../../../protocol/contracts/queue.ts';
+import { queueContract, type Claim } from '../../../protocol/contracts/queue.ts';
 import { Timer } from '../../../runtime/timer.ts';
 import type { ServiceContext } from '../../../service.ts';
 import type { RecordBody } from '../../../protocol/jobs/queue-record.ts';
@@ -357,11 +356,13 @@ export class Claimant {
     if (peer === undefined || !this.group.isAlive(peer)) return undefined;
     const askedAt = this.context.scope.now();
     const timeoutMs = this.#slowStores.has(store) ? slowLockTimeoutMs : lockTimeoutMs;
-    return queueClient.acquireLock(this.context, { record }, { peer, timeoutMs }).then((reply) => {
-      if (this.context.scope.now() - askedAt < lockTimeoutMs / 2) this.#slowStores.delete(store);
-      else evictOldest(this.#slowStores.add(store), groupPeersMax);
-      return reply.ok ? { ok: true, value: reply.value.body } : reply;
-    });
+    return this.context
+      .ask(queueContract.acquireLock, { record }, { peer, timeoutMs })
+      .then((reply) => {
+        if (this.context.scope.now() - askedAt < lockTimeoutMs / 2) this.#slowStores.delete(store);
+        else evictOldest(this.#slowStores.add(store), groupPeersMax);
+        return reply.ok ? { ok: true, value: reply.value.body } : reply;
+      });
   }
 
   /** Whether other claimants are likely to request or own the record. */
@@ -594,7 +595,7 @@ export class Claimant {
     const peer = this.group.peerOf(store);
     // Even if this is lost, the holder drops the record once its items are decided.
     if (peer !== undefined)
-      void queueClient.deleteRecord(this.context, { record, fence }, { peer });
+      void this.context.ask(queueContract.deleteRecord, { record, fence }, { peer });
   }
 
   /** Renewals move `stopAt` without restarting the timer. */
@@ -645,8 +646,8 @@ export class Claimant {
   ): Promise<void> {
     const requests = claims.map((claim) => ({ claim, fence: claim.fences.get(store)! }));
     const locks = requests.map(({ claim, fence }) => ({ record: claim.entry.id, fence }));
-    const reply = await queueClient.renewLocks(
-      this.context,
+    const reply = await this.context.ask(
+      queueContract.renewLocks,
       { locks },
       { peer, timeoutMs: leaseRenewEveryMs },
     );

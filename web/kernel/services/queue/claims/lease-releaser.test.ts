@@ -14,7 +14,7 @@ async function grantedAfter(
 ): Promise<number> {
   const began = cluster.clock.now();
   const ask = () =>
-    by.dispatcher.bus('test').ask(queueContract, 'locks', 'create', { record }, { peer: at.peer });
+    by.dispatcher.bus('test').ask(queueContract.acquireLock, { record }, { peer: at.peer });
   while (!unwrap(await cluster.clock.finish(ask())).body.granted) await cluster.clock.advance(100);
   return cluster.clock.now() - began;
 }
@@ -51,7 +51,7 @@ describe('a lease released while its holder is away', () => {
     await cluster.clock.advance(leaseMs / 2);
     const asked = other.dispatcher
       .bus('test')
-      .ask(queueContract, 'locks', 'create', { record: again.record }, { peer: back.peer });
+      .ask(queueContract.acquireLock, { record: again.record }, { peer: back.peer });
     expect(unwrap(await cluster.clock.finish(asked)).body).toMatchObject({
       granted: false,
       owner: owner.peer,
@@ -115,7 +115,7 @@ describe('a reloaded holder', () => {
     await cluster.clock.advance(3 * suspectAfterMs);
     const asked = other.dispatcher
       .bus('test')
-      .ask(queueContract, 'locks', 'create', { record: claim.record }, { peer: back.peer });
+      .ask(queueContract.acquireLock, { record: claim.record }, { peer: back.peer });
     expect(unwrap(await cluster.clock.finish(asked)).body).toMatchObject({
       granted: false,
       owner: owner.peer,

@@ -2,8 +2,7 @@
 // part until the lease ends, and for a full lease more if it is reloaded.
 import type { RecordId, StoreId } from '../../../lib/ids.ts';
 import { leaseMs } from '../../../limits.ts';
-import { queueClient } from '../../../clients/queue.ts';
-import type { queueContract } from '../../../protocol/contracts/queue.ts';
+import { queueContract } from '../../../protocol/contracts/queue.ts';
 import { Timer } from '../../../runtime/timer.ts';
 import type { ServiceContext } from '../../../service.ts';
 import type { QueueMembers } from '../queue-members.ts';
@@ -43,7 +42,8 @@ export class LeaseReleaser {
     const peer = this.group.peerOf(store);
     const locks = releases.map(({ record, fence }) => ({ record, fence }));
     const acknowledged =
-      peer !== undefined && (await queueClient.releaseLocks(this.context, { locks }, { peer })).ok;
+      peer !== undefined &&
+      (await this.context.ask(queueContract.releaseLocks, { locks }, { peer })).ok;
     if (acknowledged) return;
     this.#pending.set(store, [...(this.#pending.get(store) ?? []), ...releases].slice(-256));
     this.#timer.start(retryMs);

@@ -20,7 +20,7 @@ export class RunAnnouncer {
   announce(runs: AnnouncedRun[]): void {
     this.#runs = runs;
     for (const { peer } of this.group.others())
-      this.context.tell(queueContract, 'runs', 'replace', { runs }, peer);
+      this.context.tell(queueContract.announceRuns, { runs }, peer);
     this.#timer.start(leaseRenewEveryMs);
   }
 

@@ -2,8 +2,7 @@
 // The holders are written first, then the other members are notified.
 import type { JobId, PeerId, StoreId } from '../../../lib/ids.ts';
 import { FaultError, failure, success, type Outcome } from '../../../lib/outcome.ts';
-import { queueClient } from '../../../clients/queue.ts';
-import type { queueContract } from '../../../protocol/contracts/queue.ts';
+import { queueContract } from '../../../protocol/contracts/queue.ts';
 import {
   recordsPerMessageMax,
   recordSaltBytes,
@@ -174,7 +173,7 @@ export class RecordAppender {
     if (peer === undefined) return failure('unreachable', 'A chosen holder has left the group.');
     let outcome: Outcome<void> = success(undefined);
     for (const labels of messages) {
-      const reply = await queueClient.announceParts(this.context, labels, { peer });
+      const reply = await this.context.ask(queueContract.announceParts, labels, { peer });
       if (!reply.ok) return reply;
       const { refused, why } = reply.value.body;
       if (refused > 0) outcome = failure('refused', why);

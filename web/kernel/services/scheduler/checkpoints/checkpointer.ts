@@ -5,8 +5,7 @@ import type { JobId, PeerId, RecordId } from '../../../lib/ids.ts';
 import type { Checkpoint } from '../../../protocol/checkpoints/checkpoint.ts';
 import type { Running } from '../../../protocol/contracts/executor.ts';
 import type { Member } from '../../../protocol/contracts/membership.ts';
-import { queueClient } from '../../../clients/queue.ts';
-import type { Claim } from '../../../protocol/contracts/queue.ts';
+import { queueContract, type Claim } from '../../../protocol/contracts/queue.ts';
 import type { ResourceState } from '../../../protocol/contracts/resources.ts';
 import { offeredStatesMax, type schedulerContract } from '../../../protocol/contracts/scheduler.ts';
 import { hasCheckpoints, type JobManifest } from '../../../protocol/jobs/job-manifest.ts';
@@ -83,7 +82,7 @@ export class CheckpointManager {
     const isCurrent = ({ item, round }: Checkpoint) => round === roundOf(item);
     const memberStates = new MemberStates(context, claim, () => this.view.members);
     const [found, own, offered] = await Promise.all([
-      queueClient.findCheckpoints(context, { job, range }, { timeoutMs: 60_000 }),
+      context.ask(queueContract.findCheckpoints, { job, range }, { timeoutMs: 60_000 }),
       this.#localStates.find(job, range),
       memberStates.fetchNew(),
     ]);

@@ -9,8 +9,8 @@ import {
   type Checkpoint,
   type CheckpointPosition,
 } from '../../../protocol/checkpoints/checkpoint.ts';
-import { blocksClient } from '../../../clients/blocks.ts';
-import { queueClient } from '../../../clients/queue.ts';
+import { blocksContract } from '../../../protocol/contracts/blocks.ts';
+import { queueContract } from '../../../protocol/contracts/queue.ts';
 import type { schedulerContract } from '../../../protocol/contracts/scheduler.ts';
 import type { Range } from '../../../protocol/schemas.ts';
 import type { ServiceContext } from '../../../service.ts';
@@ -64,15 +64,15 @@ export class LocalStates {
     }
     if (ids.length === chunks.length) {
       const checkpoint = { ...position, ...chainOf(ids) };
-      if ((await queueClient.setLocalCheckpoint(context, checkpoint)).ok) return true;
+      if ((await context.ask(queueContract.setLocalCheckpoint, checkpoint)).ok) return true;
     }
-    await blocksClient.banObjects(context, { ids });
+    await context.ask(blocksContract.banObjects, { ids });
     return false;
   }
 
   /** The local checkpoints of these items, without those whose states have been evicted. */
   async find(job: JobId, range: Range): Promise<{ checkpoint: Checkpoint; bytes: number }[]> {
-    const reply = await queueClient.listLocalCheckpoints(this.context, {
+    const reply = await this.context.ask(queueContract.listLocalCheckpoints, {
       job,
       range: [...range],
     });
@@ -88,8 +88,8 @@ export class LocalStates {
     let bytes = 0;
     for (const id of objectsOf(checkpoint)) {
       // Unlike a read, this does not search the network for what is missing here.
-      if (!(await blocksClient.pollSeeding(this.context, { id })).ok) return undefined;
-      const found = await blocksClient.getManifest(this.context, { id });
+      if (!(await this.context.ask(blocksContract.pollSeeding, { id })).ok) return undefined;
+      const found = await this.context.ask(blocksContract.getManifest, { id });
       if (!found.ok) return undefined;
       bytes += found.value.body.manifest.size;
     }

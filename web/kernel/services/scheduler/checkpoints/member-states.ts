@@ -4,11 +4,9 @@
 import type { PeerId } from '../../../lib/ids.ts';
 import { checkpointStatement, type Checkpoint } from '../../../protocol/checkpoints/checkpoint.ts';
 import { storesForOthers, type Member } from '../../../protocol/contracts/membership.ts';
-import type { Claim } from '../../../protocol/contracts/queue.ts';
-import { blocksClient } from '../../../clients/blocks.ts';
-import { queueClient } from '../../../clients/queue.ts';
-import { schedulerClient } from '../../../clients/scheduler.ts';
-import type { schedulerContract } from '../../../protocol/contracts/scheduler.ts';
+import { queueContract, type Claim } from '../../../protocol/contracts/queue.ts';
+import { blocksContract } from '../../../protocol/contracts/blocks.ts';
+import { schedulerContract } from '../../../protocol/contracts/scheduler.ts';
 import type { ServiceContext } from '../../../service.ts';
 import { pollTimeoutMs } from '../timing.ts';
 
@@ -33,7 +31,7 @@ export class MemberStates {
   /** The other members that announce a run of the item, and have not paused it. */
   async rivals(item: number): Promise<Member[]> {
     const { job, round } = this.claim;
-    const reply = await queueClient.listRunners(this.context, { job, item, round });
+    const reply = await this.context.ask(queueContract.listRunners, { job, item, round });
     const peers = reply.ok ? reply.value.body.peers : [];
     return this.#others().filter(({ peer }) => peers.includes(peer));
   }
@@ -41,8 +39,8 @@ export class MemberStates {
   /** Their checkpoints, local or uploaded. */
   async fetchOf(rivals: readonly Member[]): Promise<MemberState[]> {
     const requests = rivals.flatMap((rival) => [
-      this.#ask(rival, schedulerClient.listLocalStates),
-      this.#ask(rival, queueClient.listCheckpoints),
+      this.#ask(rival, schedulerContract.listLocalStates),
+      this.#ask(rival, queueContract.listCheckpoints),
     ]);
     return (await Promise.all(requests)).flatMap((found) => found ?? []);
   }
@@ -55,7 +53,7 @@ export class MemberStates {
         const attemptsLeft = this.#attemptsLeft.get(donor.peer) ?? attemptsMax;
         if (attemptsLeft === 0) return [];
         this.#attemptsLeft.set(donor.peer, 0);
-        const found = await this.#ask(donor, schedulerClient.listLocalStates);
+        const found = await this.#ask(donor, schedulerContract.listLocalStates);
         if (found === undefined) this.#attemptsLeft.set(donor.peer, attemptsLeft - 1);
         return found ?? [];
       });
@@ -64,7 +62,7 @@ export class MemberStates {
 
   /** Anyone can sign a checkpoint, so this reads the beginning of its state. */
   async isReadable({ object }: Checkpoint): Promise<boolean> {
-    return (await blocksClient.readSegment(this.context, { object, segment: 0 })).ok;
+    return (await this.context.ask(blocksContract.readSegment, { object, segment: 0 })).ok;
   }
 
   #others(): Member[] {
@@ -75,11 +73,11 @@ export class MemberStates {
   /** The checkpoints that the member has signed itself; undefined if it does not reply. */
   async #ask(
     { peer, identity }: Member,
-    list: typeof queueClient.listCheckpoints,
+    list: typeof queueContract.listCheckpoints,
   ): Promise<MemberState[] | undefined> {
     const { context } = this;
     const { job, range } = this.claim;
-    const reply = await list(context, { job, range }, { peer, timeoutMs: pollTimeoutMs });
+    const reply = await context.ask(list, { job, range }, { peer, timeoutMs: pollTimeoutMs });
     if (!reply.ok) return undefined;
     const found = [];
     for (const checkpoint of reply.value.body.checkpoints) {

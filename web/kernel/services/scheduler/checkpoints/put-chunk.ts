@@ -1,7 +1,7 @@
 // Stores one chunk of an item's state as an object.
 import type { ObjectId } from '../../../lib/ids.ts';
 import { putSegmentsInFlightMax, segmentBytes } from '../../../limits.ts';
-import { blocksClient } from '../../../clients/blocks.ts';
+import { blocksContract } from '../../../protocol/contracts/blocks.ts';
 import type { JobManifest } from '../../../protocol/jobs/job-manifest.ts';
 import type { JobTag } from '../../../protocol/objects/retention-record.ts';
 import type { Bus } from '../../../service.ts';
@@ -27,10 +27,10 @@ export async function putChunk(
   if (chunk.length <= segmentBytes && !settings.staged) {
     const request = { ...settings, segments: [0] };
     const options = { buffers: [chunk], timeoutMs };
-    const stored = await blocksClient.putObject(bus, request, options);
+    const stored = await bus.ask(blocksContract.putObject, request, options);
     return stored.ok ? stored.value.body : undefined;
   }
-  const begun = await blocksClient.beginPut(bus, settings);
+  const begun = await bus.ask(blocksContract.beginPut, settings);
   if (!begun.ok) return undefined;
   const { put } = begun.value.body;
   let next = 0;
@@ -39,7 +39,7 @@ export async function putChunk(
       if (isCancelled?.()) return false;
       const segment = chunk.subarray(next, (next += segmentBytes));
       const options = { buffers: [segment], timeoutMs };
-      const added = await blocksClient.addSegment(bus, { put, data: 0 }, options);
+      const added = await bus.ask(blocksContract.addSegment, { put, data: 0 }, options);
       if (!added.ok) return false;
       onSent?.(segment.length);
     }
@@ -47,9 +47,9 @@ export async function putChunk(
   };
   const sent = await Promise.all(Array.from({ length: putSegmentsInFlightMax }, send));
   const stored = sent.every(Boolean)
-    ? await blocksClient.finishPut(bus, { put }, { timeoutMs })
+    ? await bus.ask(blocksContract.finishPut, { put }, { timeoutMs })
     : undefined;
   if (stored?.ok === true) return stored.value.body;
-  await blocksClient.abortPut(bus, { put });
+  await bus.ask(blocksContract.abortPut, { put });
   return undefined;
 }

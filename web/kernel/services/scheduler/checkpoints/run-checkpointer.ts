@@ -11,8 +11,12 @@ import type { PeerId } from '../../../lib/ids.ts';
 import type { Clock, Sandbox } from '../../../platform.ts';
 import { isMergeDue } from '../../../protocol/checkpoints/chain.ts';
 import type { Checkpoint, CheckpointPosition } from '../../../protocol/checkpoints/checkpoint.ts';
-import { executorClient } from '../../../clients/executor.ts';
-import type { Running, SavedState, SaveKind } from '../../../protocol/contracts/executor.ts';
+import {
+  executorContract,
+  type Running,
+  type SavedState,
+  type SaveKind,
+} from '../../../protocol/contracts/executor.ts';
 import type { Claim } from '../../../protocol/contracts/queue.ts';
 import type { JobManifest } from '../../../protocol/jobs/job-manifest.ts';
 import { Semaphore } from '../../../runtime/semaphore.ts';
@@ -235,7 +239,7 @@ export class RunCheckpointer {
     if (!merge || !(await this.#upload.sendMerged(state, merge, isCancelled))) return false;
     const { chunk, ...replaced } = merge;
     const request = { record: claim.record, ...replaced, data: 0 };
-    return (await executorClient.mergeItemState(this.bus, request, { buffers: [chunk] })).ok;
+    return (await this.bus.ask(executorContract.mergeItemState, request, { buffers: [chunk] })).ok;
   }
 
   /** Whether a handover is waiting that needs nothing of this state, and that the budget allows. */
@@ -278,7 +282,7 @@ export class RunCheckpointer {
   async #takeState(kind?: SaveKind): Promise<ItemState | undefined> {
     const request = { record: this.deps.claim.record, kind };
     const options = { timeoutMs: snapshotMsMax };
-    const reply = await executorClient.getItemState(this.bus, request, options);
+    const reply = await this.bus.ask(executorContract.getItemState, request, options);
     if (!reply.ok && reply.fault.code === 'not-found') this.stop();
     if (!reply.ok) return undefined;
     const { saved } = reply.value.body;

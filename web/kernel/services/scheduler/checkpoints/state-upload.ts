@@ -12,8 +12,8 @@ import {
   type CheckpointPosition,
   type NewCheckpoint,
 } from '../../../protocol/checkpoints/checkpoint.ts';
-import { blocksClient } from '../../../clients/blocks.ts';
-import { queueClient } from '../../../clients/queue.ts';
+import { blocksContract } from '../../../protocol/contracts/blocks.ts';
+import { queueContract } from '../../../protocol/contracts/queue.ts';
 import type { JobManifest } from '../../../protocol/jobs/job-manifest.ts';
 import { jobTagOf } from '../../../protocol/objects/retention-record.ts';
 import type { Bus } from '../../../service.ts';
@@ -97,7 +97,7 @@ export class StateUpload {
     // Stores may have had room for the old chunks, and none for this one.
     const isLessSafe = !(await this.#isHeld(object)) && (await this.#isHeld(replaced[merge.from]!));
     if (isLessSafe) {
-      await blocksClient.banObjects(this.bus, { ids: [object] });
+      await this.bus.ask(blocksContract.banObjects, { ids: [object] });
       return false;
     }
     const objects = [...replaced.slice(0, merge.from), object];
@@ -113,7 +113,7 @@ export class StateUpload {
   }
 
   async #announce(checkpoint: NewCheckpoint): Promise<boolean> {
-    const reply = await queueClient.recordCheckpoint(this.bus, checkpoint);
+    const reply = await this.bus.ask(queueContract.recordCheckpoint, checkpoint);
     if (!reply.ok && reply.fault.code === 'conflict') {
       this.#stored.clear();
       this.#inherits = false;
@@ -168,14 +168,14 @@ export class StateUpload {
     this.#sentBytes = 0;
     if (stored?.copies !== 0 || !(await isCutOff(this.bus, owner))) return stored?.id;
     // A checkpoint of it would replace one that others can read.
-    await blocksClient.banObjects(this.bus, { ids: [stored.id] });
+    await this.bus.ask(blocksContract.banObjects, { ids: [stored.id] });
     this.#undelivered++;
     return undefined;
   }
 
   /** Whether others could still read the object without this tab. */
   async #isHeld(id: ObjectId): Promise<boolean> {
-    const health = await blocksClient.getHealth(this.bus, { id });
+    const health = await this.bus.ask(blocksContract.getHealth, { id });
     return health.ok && health.value.body.copies > 0;
   }
 }

@@ -1,7 +1,6 @@
 // Tells a donor that is alone from one that has lost contact with the stores for a job's states. A
 // tab that stalls for two seconds is suspected, but usually returns before it counts as gone.
 import type { IdentityId } from '../../../lib/ids.ts';
-import { membershipClient } from '../../../clients/membership.ts';
 import {
   membershipContract,
   storesForOthers,
@@ -20,7 +19,7 @@ function areAllSuspected({ self }: Bus, { members }: GroupView, owner: IdentityI
 
 /** Whether other members would store objects for `owner`, but all of them are suspected. */
 export async function isCutOff(bus: Bus, owner: IdentityId): Promise<boolean> {
-  const view = await membershipClient.getView(bus);
+  const view = await bus.ask(membershipContract.getView, {});
   return view.ok && areAllSuspected(bus, view.value.body, owner);
 }
 

@@ -28,27 +28,25 @@ function setUp({ held, hasStore = true }: { held: number; hasStore?: boolean }) 
   const submitter = memberNamed('submitter', false);
   const self = tab.member({ offer: fakeOffer(), ...(!hasStore && { store: null }) });
   const group = { members: [self, memberNamed('other', true)], held, failures: 0, announced: 0 };
-  tab.stub(membershipContract, { members: { query: () => tab.viewOf(group.members) } });
+  tab.stub(membershipContract, { getView: () => tab.viewOf(group.members) });
   tab.stub(blocksContract, {
-    objects: {
-      insert: () => {
-        if (group.failures-- > 0) throw new FaultError('unreachable', 'No store answers.');
-        return { id: someObject(7), size: 1, copies: group.held };
-      },
-      lookup: () => ({
-        copies: group.held,
-        k: 1,
-        n: 3,
-        held: group.held,
-        online: group.held,
-        lossEstimate: 0,
-        heldHereBytes: 1,
-        repairing: false,
-      }),
+    putObject: () => {
+      if (group.failures-- > 0) throw new FaultError('unreachable', 'No store answers.');
+      return { id: someObject(7), size: 1, copies: group.held };
     },
+    getHealth: () => ({
+      copies: group.held,
+      k: 1,
+      n: 3,
+      held: group.held,
+      online: group.held,
+      lossEstimate: 0,
+      heldHereBytes: 1,
+      repairing: false,
+    }),
   });
   tab.stub(ledgerContract, {
-    events: { create: () => ({ event: someEvent(++group.announced), acknowledged: 1 }) },
+    createEvent: () => ({ event: someEvent(++group.announced), acknowledged: 1 }),
   });
   tab.serve(serviceCatalogue.get('durability')!);
   const committer = new Committer(

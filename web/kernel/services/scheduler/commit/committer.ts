@@ -13,9 +13,9 @@ import {
   segmentBytes,
   slowTransferMsMax,
 } from '../../../limits.ts';
-import { blocksClient } from '../../../clients/blocks.ts';
-import { durabilityClient } from '../../../clients/durability.ts';
-import { ledgerClient } from '../../../clients/ledger.ts';
+import { blocksContract } from '../../../protocol/contracts/blocks.ts';
+import { durabilityContract } from '../../../protocol/contracts/durability.ts';
+import { ledgerContract } from '../../../protocol/contracts/ledger.ts';
 import type { EventBody } from '../../../protocol/jobs/ledger-event.ts';
 import { isVoted, type JobManifest } from '../../../protocol/jobs/job-manifest.ts';
 import { longestPhases, type Phase } from '../../../protocol/jobs/phases.ts';
@@ -187,8 +187,8 @@ export class Committer {
     let isFull = false;
     const beganAt = this.context.scope.now();
     const done = await this.#withRetries(async () => {
-      const reply = await ledgerClient.createEvent(
-        this.context,
+      const reply = await this.context.ask(
+        ledgerContract.createEvent,
         { job, body, at },
         { timeoutMs: 15_000 },
       );
@@ -245,7 +245,7 @@ export class Committer {
     };
     const timeoutMs = patienceMs + run.bytes.length / storeBytesPerMs;
     const stored = await this.#withRetries(async () => {
-      const reply = await blocksClient.putObject(this.context, request, {
+      const reply = await this.context.ask(blocksContract.putObject, request, {
         buffers,
         timeoutMs,
       });
@@ -258,8 +258,8 @@ export class Committer {
     // Nobody could read the only copy, so the items are better left to other donors.
     const isForOthers = manifest.submitter !== this.context.self.identity;
     if (copies === 0 && isForOthers && !this.context.traffic.approve('upload').ok) return undefined;
-    const status = await durabilityClient.ensureCopies(
-      this.context,
+    const status = await this.context.ask(
+      durabilityContract.ensureCopies,
       {
         kind: 'result',
         id,

@@ -2,7 +2,7 @@
 // have excluded the job, or lack its runtime.
 import type { IdentityId, JobId } from '../../../lib/ids.ts';
 import type { Member } from '../../../protocol/contracts/membership.ts';
-import { schedulerClient } from '../../../clients/scheduler.ts';
+import { schedulerContract } from '../../../protocol/contracts/scheduler.ts';
 import type { ExclusionCode } from '../../../protocol/donors/job-exclusions.ts';
 import type { Bus } from '../../../service.ts';
 import { pollTimeoutMs } from '../timing.ts';
@@ -38,7 +38,7 @@ export async function findAbleDonors(
   const donors = await Promise.all(
     otherDonors(members, bus.self.identity).map(async ({ peer, identity }) => {
       const options = { peer, timeoutMs: pollTimeoutMs };
-      const reply = await schedulerClient.getMemberStatus(bus, { job }, options);
+      const reply = await bus.ask(schedulerContract.getMemberStatus, { job }, options);
       if (!reply.ok) return [{ identity, isRunning: false }];
       const { excludedBy, runs } = reply.value.body;
       return passingReasons.has(excludedBy) ? [{ identity, isRunning: runs.length > 0 }] : [];

@@ -2,7 +2,7 @@
 import { assert } from '../../../lib/assert.ts';
 import { intersect } from '../../../lib/collections/range-list.ts';
 import type { JobId, RecordId } from '../../../lib/ids.ts';
-import { executorClient } from '../../../clients/executor.ts';
+import { executorContract } from '../../../protocol/contracts/executor.ts';
 import type { Claim } from '../../../protocol/contracts/queue.ts';
 import type { ScopedBus } from '../../../service.ts';
 import type { DecisionLog } from '../decision-log.ts';
@@ -59,7 +59,7 @@ export class ClaimedParts {
   stop(parts: readonly ClaimedPart[], cause: StopCause): void {
     for (const part of parts) {
       if (!part.stop(cause, this.bus.scope.now())) continue;
-      void executorClient.stopRuns(this.bus, { records: [part.record] });
+      void this.bus.ask(executorContract.stopRuns, { records: [part.record] });
       this.log.add(part.job.id, { reason: cause, range: part.claim.range });
     }
   }

@@ -6,8 +6,7 @@ import { unreachable } from '../../../lib/unreachable.ts';
 import { pacedEvery } from '../../../pace.ts';
 import type { MemoryState, Running } from '../../../protocol/contracts/executor.ts';
 import type { JobSummary } from '../../../protocol/contracts/ledger.ts';
-import { queueClient } from '../../../clients/queue.ts';
-import type { Claim } from '../../../protocol/contracts/queue.ts';
+import { queueContract, type Claim } from '../../../protocol/contracts/queue.ts';
 import type { ResourceState } from '../../../protocol/contracts/resources.ts';
 import type { schedulerContract } from '../../../protocol/contracts/scheduler.ts';
 import type { ServiceContext } from '../../../service.ts';
@@ -306,7 +305,9 @@ export class DonorLoop {
     ];
     const jobs = preference.map(({ id }) => id);
     const request = { jobs, delaysMs: jobs.map((id) => delaysMs.get(id)!) };
-    const reply = await queueClient.claim(this.context, request, { timeoutMs: queueTimeoutMs });
+    const reply = await this.context.ask(queueContract.claim, request, {
+      timeoutMs: queueTimeoutMs,
+    });
     for (const refund of refunds) refund();
     const claim = reply.ok ? reply.value.body.claim : null;
     this.tracker.waiting = reply.ok ? reply.value.body.waiting : 0;
@@ -375,7 +376,7 @@ export class DonorLoop {
     if (how === 'done') this.#deferral.delete(claim.record);
     if (outcome.kind === 'deferred')
       this.log.add(claim.job, { reason: outcome.reason, range: claim.range });
-    void queueClient.endClaim(this.context, {
+    void this.context.ask(queueContract.endClaim, {
       record: claim.record,
       how,
       avoidMs,

@@ -14,11 +14,10 @@
 import type { IdentityId, JobId, ObjectId, PeerId, RecordId } from '../../../lib/ids.ts';
 import { slowTransferMsMax } from '../../../limits.ts';
 import { objectsOf } from '../../../protocol/checkpoints/checkpoint.ts';
-import { executorClient } from '../../../clients/executor.ts';
-import { queueClient } from '../../../clients/queue.ts';
-import { schedulerClient } from '../../../clients/scheduler.ts';
+import { executorContract } from '../../../protocol/contracts/executor.ts';
+import { queueContract } from '../../../protocol/contracts/queue.ts';
 import {
-  type schedulerContract,
+  schedulerContract,
   statusRunsMax,
   type RunningItem,
 } from '../../../protocol/contracts/scheduler.ts';
@@ -133,14 +132,18 @@ export class ItemMigrator {
     if (!this.isFreeFor(job)) return false;
     const objects = item === undefined ? [] : await this.#latestState(job, item, from);
     const options = { timeoutMs: slowTransferMsMax };
-    const loaded = await executorClient.prefetchState(this.context, { job, objects }, options);
+    const loaded = await this.context.ask(
+      executorContract.prefetchState,
+      { job, objects },
+      options,
+    );
     return loaded.ok && objects.length > 0;
   }
 
   async #latestState(job: JobId, item: number, from: IdentityId): Promise<ObjectId[]> {
     const options = { timeoutMs: slowTransferMsMax };
     const range: [number, number] = [item, item + 1];
-    const found = await queueClient.findCheckpoints(this.context, { job, range }, options);
+    const found = await this.context.ask(queueContract.findCheckpoints, { job, range }, options);
     const checkpoints = found.ok ? found.value.body.checkpoints : [];
     // A donor without a checkpoint of its own builds on the one that it resumed from.
     const latest = checkpoints.find(({ by }) => by === from) ?? checkpoints[0];
@@ -199,14 +202,14 @@ export class ItemMigrator {
   /** An offer does not tell whether its donor would run the job. */
   async #isFree(job: JobId, peer: PeerId): Promise<boolean> {
     const options = { peer, timeoutMs: pollTimeoutMs };
-    const reply = await schedulerClient.proposeMove(this.context, { job }, options);
+    const reply = await this.context.ask(schedulerContract.proposeMove, { job }, options);
     return reply.ok && reply.value.body.free;
   }
 
   /** Returns whether the target has fetched the latest checkpoint. */
   async #prepare(job: JobId, item: number | undefined, peer: PeerId): Promise<boolean> {
     const options = { peer, timeoutMs: slowTransferMsMax };
-    const reply = await schedulerClient.prepareMove(this.context, { job, item }, options);
+    const reply = await this.context.ask(schedulerContract.prepareMove, { job, item }, options);
     return reply.ok && reply.value.body.ready;
   }
 

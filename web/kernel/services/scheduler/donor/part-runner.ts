@@ -6,8 +6,7 @@ import { isShardable } from '../../../formats/job-rules.ts';
 import { totalLength } from '../../../lib/bytes/buffer-list.ts';
 import type { JobId } from '../../../lib/ids.ts';
 import { longRunMsMin, runTimeoutMs } from '../../../limits.ts';
-import { executorClient } from '../../../clients/executor.ts';
-import type { RunOutcome } from '../../../protocol/contracts/executor.ts';
+import { executorContract, type RunOutcome } from '../../../protocol/contracts/executor.ts';
 import type { schedulerContract } from '../../../protocol/contracts/scheduler.ts';
 import { isVoted } from '../../../protocol/jobs/job-manifest.ts';
 import type { ServiceContext } from '../../../service.ts';
@@ -116,8 +115,8 @@ export class PartRunner {
       flushedAt: { items: 0, tookMs: 0 },
     };
     this.#active.set(part, active);
-    const reply = await executorClient.run(
-      this.context,
+    const reply = await this.context.ask(
+      executorContract.run,
       {
         job: job.id,
         record: claim.record,
@@ -214,7 +213,7 @@ export class PartRunner {
     this.#hasCommitted = true;
     active.flushedAt = { items, tookMs };
     active.flushed = active.flushed.then(async () => {
-      const reply = await executorClient.takeFinishedResults(this.context, { record });
+      const reply = await this.context.ask(executorContract.takeFinishedResults, { record });
       if (!reply.ok || reply.value.body.blobs.length === 0) return;
       await this.deps.supervisor.waitForAdoption(part);
       await active.commit.commitBlobs(wantedOf(part, reply.value.body.blobs), reply.value.buffers);

@@ -4,8 +4,8 @@
 // of its undecided items has another part.
 import { hull } from '../../../lib/collections/range-list.ts';
 import type { JobId } from '../../../lib/ids.ts';
-import { executorClient } from '../../../clients/executor.ts';
-import { queueClient } from '../../../clients/queue.ts';
+import { executorContract } from '../../../protocol/contracts/executor.ts';
+import { queueContract } from '../../../protocol/contracts/queue.ts';
 import type { schedulerContract } from '../../../protocol/contracts/scheduler.ts';
 import type { ServiceContext } from '../../../service.ts';
 import type { DecisionLog } from '../decision-log.ts';
@@ -38,7 +38,11 @@ export class PartSplitter {
   async append(job: JobId, items: readonly RoundSpan[], count: number): Promise<boolean> {
     for (const [round, ranges] of splitIntoParts(items, count)) {
       const options = { timeoutMs: queueTimeoutMs };
-      const reply = await queueClient.appendParts(this.context, { job, round, ranges }, options);
+      const reply = await this.context.ask(
+        queueContract.appendParts,
+        { job, round, ranges },
+        options,
+      );
       if (reply.ok) continue;
       this.context.platform.report(
         'warning',
@@ -51,7 +55,7 @@ export class PartSplitter {
 
   /** Returns the first item that has got a new part, if any has. */
   async #split(part: ClaimedPart, keep: number, partCount: number): Promise<number | undefined> {
-    const reply = await executorClient.truncateRun(this.context, {
+    const reply = await this.context.ask(executorContract.truncateRun, {
       record: part.record,
       end: endAfter(rangesOf(part.items), keep),
     });

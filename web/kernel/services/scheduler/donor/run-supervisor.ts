@@ -4,8 +4,11 @@
 import { hull, intersect, union } from '../../../lib/collections/range-list.ts';
 import type { JobId, RecordId } from '../../../lib/ids.ts';
 import { longRunMsMin } from '../../../limits.ts';
-import { queueClient } from '../../../clients/queue.ts';
-import { announcedRunsMax, type AnnouncedRun } from '../../../protocol/contracts/queue.ts';
+import {
+  queueContract,
+  announcedRunsMax,
+  type AnnouncedRun,
+} from '../../../protocol/contracts/queue.ts';
 import type { schedulerContract } from '../../../protocol/contracts/scheduler.ts';
 import type { Range } from '../../../protocol/schemas.ts';
 import type { ServiceContext } from '../../../service.ts';
@@ -15,8 +18,8 @@ import type { ClaimedParts } from './claimed-parts.ts';
 import { mayMigrate } from '../job-predicates.ts';
 import { lookUpUndecided } from '../look-up-undecided.ts';
 import { tickMs } from '../timing.ts';
-import { ledgerClient } from '../../../clients/ledger.ts';
-import { executorClient } from '../../../clients/executor.ts';
+import { ledgerContract } from '../../../protocol/contracts/ledger.ts';
+import { executorContract } from '../../../protocol/contracts/executor.ts';
 
 /** How long an orphan's results wait for the job's home. By then a standby has taken over. */
 const adoptionMsMax = 600_000;
@@ -70,7 +73,7 @@ export class RunSupervisor {
   /** Called periodically for the parts of a job with withdrawn items, and when it gets more. */
   async skipWithdrawn(part: ClaimedPart): Promise<void> {
     const { job, range: within } = part.claim;
-    const listed = await ledgerClient.listWithdrawn(this.context, { job, within });
+    const listed = await this.context.ask(ledgerContract.listWithdrawn, { job, within });
     const ranges = listed.ok ? intersect(listed.value.body.ranges, rangesOf(part.items)) : [];
     if (ranges.length > 0) await this.#skip(part, ranges);
   }
@@ -132,7 +135,7 @@ export class RunSupervisor {
 
   async #skip(part: ClaimedPart, ranges: readonly Range[]): Promise<void> {
     part.skipped = union([...part.skipped, ...ranges]);
-    const reply = await executorClient.skipItems(this.context, {
+    const reply = await this.context.ask(executorContract.skipItems, {
       record: part.record,
       ranges: union(ranges),
     });
@@ -154,7 +157,7 @@ export class RunSupervisor {
     const { job, state } = part;
     const item = 'run' in state ? state.run.item : undefined;
     if (item === undefined || !mayMigrate(job) || !this.#runs.get(part)?.isPaused) return false;
-    const reply = await queueClient.listCheckpoints(this.context, {
+    const reply = await this.context.ask(queueContract.listCheckpoints, {
       job: job.id,
       range: [item, item + 1],
     });
@@ -182,7 +185,7 @@ export class RunSupervisor {
       if (status === 'orphaned' && needsLease) orphans.push(run);
     }
     const [announced, published] = [JSON.stringify(runs), JSON.stringify(orphans)];
-    if (announced !== this.#announced) void queueClient.announceRuns(this.context, { runs });
+    if (announced !== this.#announced) void this.context.ask(queueContract.announceRuns, { runs });
     if (published !== this.#published) this.context.publish('orphans', { runs: orphans });
     [this.#announced, this.#published] = [announced, published];
   }

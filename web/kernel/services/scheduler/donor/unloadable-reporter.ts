@@ -4,7 +4,7 @@
 import type { JobId } from '../../../lib/ids.ts';
 import { itemAttemptsMax } from '../../../limits.ts';
 import type { Clock } from '../../../platform.ts';
-import { ledgerClient } from '../../../clients/ledger.ts';
+import { ledgerContract } from '../../../protocol/contracts/ledger.ts';
 import type { Bus } from '../../../service.ts';
 import type { Committer } from '../commit/committer.ts';
 import type { JobBackoff } from '../selection/job-backoff.ts';
@@ -50,7 +50,7 @@ export class UnloadableReporter {
   }
 
   async #someDecided(job: JobId): Promise<boolean> {
-    const reply = await ledgerClient.listDecided(this.bus, {
+    const reply = await this.bus.ask(ledgerContract.listDecided, {
       job,
       from: 0,
       max: 1,

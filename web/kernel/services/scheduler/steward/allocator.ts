@@ -1,6 +1,6 @@
 // Notifies the members whose allocation to one job has changed, and remembers who declines.
 import type { JobId, PeerId } from '../../../lib/ids.ts';
-import { schedulerClient } from '../../../clients/scheduler.ts';
+import { schedulerContract } from '../../../protocol/contracts/scheduler.ts';
 import type { ScopedBus } from '../../../service.ts';
 import { patienceMs } from '../timing.ts';
 
@@ -28,7 +28,11 @@ export class Allocator {
   async #notify(peer: PeerId, allocated: boolean): Promise<void> {
     if (allocated) this.allocated.add(peer);
     else this.allocated.delete(peer);
-    const reply = await schedulerClient.allocate(this.bus, { job: this.job, allocated }, { peer });
+    const reply = await this.bus.ask(
+      schedulerContract.allocate,
+      { job: this.job, allocated },
+      { peer },
+    );
     // The next plan then allocates it again.
     if (!reply.ok) this.allocated.delete(peer);
     else if (reply.value.body.declined) this.#declinedAt.set(peer, this.bus.scope.now());

@@ -2,9 +2,8 @@
 import { hull } from '../../../lib/collections/range-list.ts';
 import type { JobId, PeerId } from '../../../lib/ids.ts';
 import { success, type Outcome } from '../../../lib/outcome.ts';
-import { ledgerClient } from '../../../clients/ledger.ts';
-import { queueClient } from '../../../clients/queue.ts';
-import type { JobSummary } from '../../../protocol/contracts/ledger.ts';
+import { queueContract } from '../../../protocol/contracts/queue.ts';
+import { ledgerContract, type JobSummary } from '../../../protocol/contracts/ledger.ts';
 import type { InputBatch } from '../../../protocol/jobs/job-manifest.ts';
 import type { Range } from '../../../protocol/schemas.ts';
 import type { Bus } from '../../../service.ts';
@@ -27,9 +26,9 @@ export class JobSurveyor {
   /** Updates the job's load. Returns the batches of input that hold its undecided items. */
   async survey({ id: job, manifest, committed }: JobSummary): Promise<Outcome<InputBatch[]>> {
     const lookup = { job, from: 0, max: undecidedMax, scope: 'queueable' as const };
-    const ledger = await ledgerClient.listUndecided(this.bus, lookup);
+    const ledger = await this.bus.ask(ledgerContract.listUndecided, lookup);
     if (!ledger.ok) return ledger;
-    const queue = await queueClient.listRecords(this.bus, { job });
+    const queue = await this.bus.ask(queueContract.listRecords, { job });
     if (!queue.ok) return queue;
     const { undecided, partItemsMin = 1 } = ledger.value.body;
     const isMeasured = this.tracker.read().job(job).times.recent.length > 0;
@@ -43,7 +42,7 @@ export class JobSurveyor {
     if (manifest.open !== true || undecided.length === 0)
       return success([{ batch: null, first: 0, input: manifest.input }]);
     const [from, end] = hull(rangesOf(undecided));
-    const reply = await ledgerClient.listBatches(this.bus, { job, from, end });
+    const reply = await this.bus.ask(ledgerContract.listBatches, { job, from, end });
     return reply.ok ? success(reply.value.body.batches) : reply;
   }
 
@@ -57,7 +56,7 @@ export class JobSurveyor {
 
   /** The decided parts that have items in [from, end). All spans of one event count as one part. */
   async #timings(job: JobId, from: number, max: number, end = Infinity) {
-    const reply = await ledgerClient.listDecided(this.bus, { job, from, max, view: 'local' });
+    const reply = await this.bus.ask(ledgerContract.listDecided, { job, from, max, view: 'local' });
     const byEvent = new Map<string, PartTiming & { readonly donor: PeerId }>();
     for (const { event, range, tookMs, actor } of reply.ok ? reply.value.body.spans : []) {
       if (range[0] >= end && !byEvent.has(event)) continue;

@@ -2,10 +2,13 @@
 import { hull } from '../../../lib/collections/range-list.ts';
 import type { GroupId, JobId } from '../../../lib/ids.ts';
 import { FaultError, unwrap } from '../../../lib/outcome.ts';
-import { ledgerClient } from '../../../clients/ledger.ts';
-import { queueClient } from '../../../clients/queue.ts';
+import { queueContract } from '../../../protocol/contracts/queue.ts';
 import type { GroupsView } from '../../../protocol/contracts/groups.ts';
-import { runsElsewhere, type JobSummary } from '../../../protocol/contracts/ledger.ts';
+import {
+  ledgerContract,
+  runsElsewhere,
+  type JobSummary,
+} from '../../../protocol/contracts/ledger.ts';
 import type { InputBatch } from '../../../protocol/jobs/job-manifest.ts';
 import type { Range } from '../../../protocol/schemas.ts';
 import { Timer } from '../../../runtime/timer.ts';
@@ -112,7 +115,7 @@ export class StewardLoop {
    */
   async submit(job: JobId): Promise<number> {
     if (!this.#jobs.has(job)) {
-      const { jobs } = unwrap(await ledgerClient.listJobs(this.context, { job })).body;
+      const { jobs } = unwrap(await this.context.ask(ledgerContract.listJobs, { job })).body;
       const summary = jobs.find(({ id }) => id === job);
       if (summary === undefined)
         throw new FaultError('not-found', 'The job was not found in this tab.');
@@ -239,7 +242,7 @@ export class StewardLoop {
   async #rehome(job: JobId): Promise<void> {
     const body = { kind: 'setting' as const, version: 1, home: this.context.self.group() };
     const options = { timeoutMs: queueTimeoutMs };
-    unwrap(await ledgerClient.createEvent(this.context, { job, body }, options));
+    unwrap(await this.context.ask(ledgerContract.createEvent, { job, body }, options));
   }
 
   /** One append has one round. */
@@ -248,7 +251,7 @@ export class StewardLoop {
       const parts = appends.filter((append) => append.round === round);
       const ranges = parts.map(({ range }) => hull([range]));
       const options = { timeoutMs: queueTimeoutMs };
-      unwrap(await queueClient.appendParts(this.context, { job, round, ranges }, options));
+      unwrap(await this.context.ask(queueContract.appendParts, { job, round, ranges }, options));
       for (const { reason, range, owner } of parts)
         this.log.add(job, { reason, range: [...range], ...(owner && { donor: owner }) });
     }

@@ -11,9 +11,12 @@ import { decodeResultBlob } from '../../../formats/result-blob-codec.ts';
 import type { ResultBlob } from '../../../lib/jobs/result-blob.ts';
 import { comparedValues } from '../../../protocol/jobs/compared-values.ts';
 import { slowTransferMsMax } from '../../../limits.ts';
-import { blocksClient } from '../../../clients/blocks.ts';
-import { ledgerClient } from '../../../clients/ledger.ts';
-import type { DecidedSpan, JobSummary } from '../../../protocol/contracts/ledger.ts';
+import { blocksContract } from '../../../protocol/contracts/blocks.ts';
+import {
+  ledgerContract,
+  type DecidedSpan,
+  type JobSummary,
+} from '../../../protocol/contracts/ledger.ts';
 import type { schedulerContract } from '../../../protocol/contracts/scheduler.ts';
 import { type JobManifest } from '../../../protocol/jobs/job-manifest.ts';
 import type { Range } from '../../../protocol/schemas.ts';
@@ -126,7 +129,7 @@ export class Auditor {
     const progress = this.#progress.get(job);
     if (progress === undefined || withdrawn === undefined) return progress;
     const { sample, verdicts } = progress;
-    const { ranges } = unwrap(await ledgerClient.listWithdrawn(this.context, { job })).body;
+    const { ranges } = unwrap(await this.context.ask(ledgerContract.listWithdrawn, { job })).body;
     const drawn = sample.drawn.filter(
       ({ item }) =>
         verdicts.has(item) || !ranges.some(([first, end]) => first <= item && item < end),
@@ -140,7 +143,7 @@ export class Auditor {
 
   async #draw(id: JobId): Promise<AuditProgress | undefined> {
     // The published summary may predate this tab's last verdict.
-    const job = unwrap(await ledgerClient.listJobs(this.context)).body.jobs.find(
+    const job = unwrap(await this.context.ask(ledgerContract.listJobs, {})).body.jobs.find(
       (one) => one.id === id,
     );
     if (job === undefined || !(isDue(job) || this.#isOverdue(job))) return undefined;
@@ -148,7 +151,7 @@ export class Auditor {
     const pending: DecidedSpan[] = [];
     for (let from = 0; from < job.items;) {
       const request = { job: id, from, max: spansPerQuery, view: 'root' as const };
-      const { spans } = unwrap(await ledgerClient.listDecided(this.context, request)).body;
+      const { spans } = unwrap(await this.context.ask(ledgerContract.listDecided, request)).body;
       pending.push(...spans.filter(({ accepted }) => !accepted));
       from = spans.length < spansPerQuery ? Infinity : spans.at(-1)!.range[1];
     }
@@ -306,7 +309,7 @@ export class Auditor {
   ): Promise<DecidedSpan[] | undefined> {
     if (span.shard === undefined) return [span];
     const request = { job, event: span.event, ranges: [[first, end] as [number, number]] };
-    const reply = await ledgerClient.readDelivery(this.context, request, {
+    const reply = await this.context.ask(ledgerContract.readDelivery, request, {
       timeoutMs: slowTransferMsMax,
     });
     return reply.ok ? reply.value.body.spans : undefined;
@@ -314,13 +317,13 @@ export class Auditor {
 
   async #fetch({ manifest }: JobSummary, object: ObjectId): Promise<Uint8Array | undefined> {
     const options = { timeoutMs: slowTransferMsMax };
-    const found = await blocksClient.getManifest(this.context, { id: object }, options);
+    const found = await this.context.ask(blocksContract.getManifest, { id: object }, options);
     if (!found.ok || found.value.body.manifest.size > resultBlobBytesMaxOf(manifest))
       return undefined;
     const parts: Uint8Array[] = [];
     for (const segment of found.value.body.manifest.segments.keys()) {
-      const reply = await blocksClient.readSegment(
-        this.context,
+      const reply = await this.context.ask(
+        blocksContract.readSegment,
         { object, segment, pin: true },
         options,
       );

@@ -6,8 +6,11 @@ import { slicePacked } from '../../../lib/bytes/packed-list.ts';
 import { decodeResultBlob } from '../../../formats/result-blob-codec.ts';
 import { encodeValue } from '../../../lib/encoding/value-codec.ts';
 import { runTimeoutMs } from '../../../limits.ts';
-import { executorClient } from '../../../clients/executor.ts';
-import type { Check, RunOutcome } from '../../../protocol/contracts/executor.ts';
+import {
+  executorContract,
+  type Check,
+  type RunOutcome,
+} from '../../../protocol/contracts/executor.ts';
 import type { JobSummary } from '../../../protocol/contracts/ledger.ts';
 import type { schedulerContract } from '../../../protocol/contracts/scheduler.ts';
 import type { Range } from '../../../protocol/schemas.ts';
@@ -37,8 +40,8 @@ export class CheckRunner {
     if (!this.host.mayRun(job.id)) return { ended: 'stopped', message: '', runs: [] };
     const record = recordId(hexOf(this.context.platform.random.bytes(32)));
     this.#running.set(record, job.id);
-    const reply = await executorClient.run(
-      this.context,
+    const reply = await this.context.ask(
+      executorContract.run,
       {
         job: job.id,
         record,
@@ -62,7 +65,7 @@ export class CheckRunner {
     const records = [...this.#running]
       .filter(([, job]) => !this.host.mayRun(job))
       .map(([record]) => record);
-    if (records.length > 0) void executorClient.stopRuns(this.context, { records });
+    if (records.length > 0) void this.context.ask(executorContract.stopRuns, { records });
   }
 }
 

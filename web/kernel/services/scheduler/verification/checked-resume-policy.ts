@@ -9,7 +9,7 @@ import type { IdentityId } from '../../../lib/ids.ts';
 import { intervalMs, laneAuthorsMax } from '../../../limits.ts';
 import { objectsOf, type Checkpoint } from '../../../protocol/checkpoints/checkpoint.ts';
 import type { JobSummary } from '../../../protocol/contracts/ledger.ts';
-import { queueClient } from '../../../clients/queue.ts';
+import { queueContract } from '../../../protocol/contracts/queue.ts';
 import type { schedulerContract } from '../../../protocol/contracts/scheduler.ts';
 import { isOwnMachine, quorumOf } from '../../../protocol/jobs/job-manifest.ts';
 import type { Lane } from '../../../protocol/checkpoints/lane.ts';
@@ -135,7 +135,7 @@ export class CheckedResumePolicy implements ResumePolicy {
 
   async #verifyInterval(head: Checkpoint, { range, round }: UndecidedRange): Promise<boolean> {
     const { job, item, by } = head;
-    const found = await queueClient.findTrail(this.context, head);
+    const found = await this.context.ask(queueContract.findTrail, head);
     const trail = found.ok ? found.value.body.checkpoints : [];
     const ends = trail.filter((one) => one.by === by);
     const index = Math.floor(this.context.platform.random.fraction() * ends.length);

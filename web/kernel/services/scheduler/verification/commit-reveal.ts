@@ -5,8 +5,7 @@ import type { EventId, JobId, RecordId } from '../../../lib/ids.ts';
 import { totalLength } from '../../../lib/bytes/buffer-list.ts';
 import { wasStopped } from '../../../lib/jobs/terminal-states.ts';
 import { sealedAheadBytesMax, sealedAheadMax } from '../../../limits.ts';
-import { ledgerClient } from '../../../clients/ledger.ts';
-import type { JobSummary } from '../../../protocol/contracts/ledger.ts';
+import { ledgerContract, type JobSummary } from '../../../protocol/contracts/ledger.ts';
 import type { PartVotes } from '../../../protocol/jobs/votes.ts';
 import { sealSaltBytes, sealsNamedMax } from '../../../protocol/jobs/ledger-event.ts';
 import {
@@ -86,7 +85,7 @@ export class CommitReveal {
     }
     for (const answer of results) {
       const at = { range: [...answer.range] as [number, number], round: answer.round };
-      const reputation = await ledgerClient.getReputation(this.context, {
+      const reputation = await this.context.ask(ledgerContract.getReputation, {
         job,
         identity: self.identity,
         at,
@@ -180,7 +179,7 @@ export class CommitReveal {
     { batch }: FinishedRun,
     { range, round }: PlannedResult,
   ): Promise<{ votes: PartVotes | null; decided: boolean }> {
-    const reply = await ledgerClient.getVotes(this.context, {
+    const reply = await this.context.ask(ledgerContract.getVotes, {
       job,
       ...(batch !== null && { batch }),
       range: [...range],

@@ -8,11 +8,9 @@
 import type { IdentityId, JobId } from '../../../lib/ids.ts';
 import { rendezvousRank } from '../../../lib/distributed/rendezvous-hashing.ts';
 import { spotCheckShare } from '../../../limits.ts';
-import { ledgerClient } from '../../../clients/ledger.ts';
-import type { JobSummary } from '../../../protocol/contracts/ledger.ts';
+import { ledgerContract, type JobSummary } from '../../../protocol/contracts/ledger.ts';
 import type { ClosingCheck, Comparison } from '../../../protocol/jobs/votes.ts';
-import { schedulerClient } from '../../../clients/scheduler.ts';
-import type { schedulerContract } from '../../../protocol/contracts/scheduler.ts';
+import { schedulerContract } from '../../../protocol/contracts/scheduler.ts';
 import { comparatorErrorCharsMax } from '../../../protocol/jobs/ledger-event.ts';
 import { quorumOf } from '../../../protocol/jobs/job-manifest.ts';
 import { Reconciler } from '../../../runtime/reconciler.ts';
@@ -62,7 +60,7 @@ export class SpotChecks {
   async maybeSpotCheck(job: JobSummary): Promise<void> {
     const { random } = this.context.platform;
     if (random.fraction() >= spotCheckShare) return;
-    const found = await ledgerClient.pickSpotCheck(this.context, {
+    const found = await this.context.ask(ledgerContract.pickSpotCheck, {
       job: job.id,
       share: random.fraction(),
     });
@@ -75,7 +73,7 @@ export class SpotChecks {
     const hasTasks =
       !hasUndecidedItems(job) || votesByItem(job.manifest) || job.manifest.comparator !== undefined;
     if (!hasTasks || job.caught?.includes(identity)) return;
-    const reply = await ledgerClient.listPendingChecks(this.context, { job: job.id });
+    const reply = await this.context.ask(ledgerContract.listPendingChecks, { job: job.id });
     if (!reply.ok) return;
     const keyOf = ({ round, range }: RoundSpan) => `${job.id} ${round} ${range.join(' ')}`;
     for (const one of reply.value.body.comparisons)
@@ -139,7 +137,7 @@ export class SpotChecks {
     job: JobSummary,
     donors: readonly IdentityId[],
   ): Promise<readonly IdentityId[]> {
-    const reply = await schedulerClient.collectJobStatus(this.context, { job: job.id });
+    const reply = await this.context.ask(schedulerContract.collectJobStatus, { job: job.id });
     if (!reply.ok) return donors;
     return reply.value.body.members
       .filter(({ identity, standing }) =>
