@@ -24,7 +24,7 @@ const serverRoutes = String.raw`^/(directory|peerjs|reports|health|metrics|engin
 
 const sources = '{web,worker,signaling,e2e}';
 /** Tests of the full suite that use only virtual time, and so can run in the background. */
-const simulations = 'web/{sim,kernel/integration}/**/*.test.ts';
+const simulations = '{e2e/sim,web/kernel/integration}/**/*.test.ts';
 /** These run the built programs, which another version of Node would build again under them. */
 const built = [
   'e2e/specs/clients/*.full.test.ts',
@@ -67,7 +67,7 @@ const isolated = [
  */
 class LongestFirst extends BaseSequencer {
   override async sort(files: TestSpecification[]): Promise<TestSpecification[]> {
-    const isLong = ({ moduleId }: TestSpecification) => moduleId.includes('/web/sim/');
+    const isLong = ({ moduleId }: TestSpecification) => moduleId.includes('/e2e/sim/');
     const sorted = await super.sort(files);
     return [...sorted.filter(isLong), ...sorted.filter((file) => !isLong(file))];
   }

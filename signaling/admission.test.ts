@@ -2,7 +2,7 @@ import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join as joinPath } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
-import { dormantNetworkOf } from '../web/kernel/protocol/signaling/tracker.ts';
+import { dormantNetworkOf } from '../web/protocol/signaling/tracker.ts';
 import { connectToPeerServer, join, sendJoin, testPeer } from './testing/client.ts';
 import { serverUnderTest } from './testing/server-under-test.ts';
 

@@ -2,8 +2,8 @@
 // the invite link's key.
 import { timingSafeEqual } from 'node:crypto';
 import type { IncomingMessage } from 'node:http';
-import { networkHeader } from '../web/kernel/protocol/signaling/directory.ts';
-import { dormantNetworkOf } from '../web/kernel/protocol/signaling/tracker.ts';
+import { networkHeader } from '../web/protocol/signaling/directory.ts';
+import { dormantNetworkOf } from '../web/protocol/signaling/tracker.ts';
 
 export class Admission {
   readonly isPrivate: boolean;

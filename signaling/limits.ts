@@ -1,7 +1,7 @@
 // Every limit of the server, in one place; the unit is the last word of each name. Tests pass
 // others to `startServer`; operators set the first four in the environment.
-import { reportBytesMax } from '../web/kernel/limits.ts';
-import type { Rate } from '../web/kernel/lib/async/token-bucket.ts';
+import { reportBytesMax } from '../web/protocol/limits.ts';
+import type { Rate } from '../web/lib/async/token-bucket.ts';
 
 export interface ServerLimits {
   /** WebSockets of both kinds together. Each tab has two. */

@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { join } from 'node:path';
 import { officialPackagesUrl } from '../web/data/values/python/pyodide-lock-file.ts';
-import { groupPeersMax } from '../web/kernel/limits.ts';
+import { groupPeersMax } from '../web/protocol/limits.ts';
 import { parseIceServers, stunOptionsOf, turnOptionsOf } from './webrtc/ice-settings.ts';
 import { defaultServerLimits } from './limits.ts';
 import type { ClusterBroker } from './cluster/server-cluster.ts';
@@ -13,9 +13,9 @@ import { redisBroker } from './cluster/redis-broker.ts';
 import { registrySettingsOf } from './registry/registry-settings.ts';
 import type { ServerOptions } from './server.ts';
 import * as v from 'valibot';
-import { ratesSchema, type Rates } from '../web/kernel/protocol/operator/price-schema.ts';
-import type { SiteDescription } from '../web/kernel/protocol/operator/site-description.ts';
-import { parseBootDocument, siteVocabulary } from '../web/kernel/boot-loader.ts';
+import { ratesSchema, type Rates } from '../web/protocol/operator/price-schema.ts';
+import type { SiteDescription } from '../web/protocol/operator/site-description.ts';
+import { parseBootDocument, siteVocabulary } from '../web/protocol/boot-document.ts';
 
 type Environment = Readonly<Record<string, string | undefined>>;
 

@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import * as v from 'valibot';
 import { expect, onTestFinished, test, vi } from 'vitest';
-import { ratesSchema } from '../web/kernel/protocol/operator/price-schema.ts';
+import { ratesSchema } from '../web/protocol/operator/price-schema.ts';
 import { rateFiles, recordRates } from './rate-history.ts';
 
 const rates = v.parse(ratesSchema, { unit: 'EUR', cpuHour: 1 });

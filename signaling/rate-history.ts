@@ -9,7 +9,7 @@ import {
   rateHistorySchema,
   type RateHistory,
   type Rates,
-} from '../web/kernel/protocol/operator/price-schema.ts';
+} from '../web/protocol/operator/price-schema.ts';
 import { readFileIfExists } from './operator/operator-files.ts';
 import { makePrivateFolder, writeFileAtomically } from './owned-files.ts';
 

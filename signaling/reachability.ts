@@ -1,6 +1,6 @@
 // Tells from a server's settings whether other machines can reach it. Its clients cannot tell,
 // because they may connect through localhost all the same.
-import { isLoopbackHostname } from '../web/kernel/lib/is-loopback-hostname.ts';
+import { isLoopbackHostname } from '../web/lib/is-loopback-hostname.ts';
 
 interface Exposure {
   readonly host: string;

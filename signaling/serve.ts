@@ -9,7 +9,7 @@ import { lanAddresses } from './lan/lan-address.ts';
 import { defaultCertificateFile } from './lan/lan-certificate.ts';
 import { setUpLan, formatLanInstructions, type LanSetup } from './lan/lan-setup.ts';
 import { rateFiles, recordRates } from './rate-history.ts';
-import type { RateHistory } from '../web/kernel/protocol/operator/price-schema.ts';
+import type { RateHistory } from '../web/protocol/operator/price-schema.ts';
 import { startServer, type RunningServer, type ServerOptions } from './server.ts';
 import { checkSettingNames } from './setting-names.ts';
 

@@ -39,11 +39,11 @@ import {
   type StunOptions,
   type StunServer,
 } from './webrtc/stun-server.ts';
-import { TokenBuckets } from '../web/kernel/lib/async/token-bucket.ts';
-import { protocolVersion } from '../web/kernel/limits.ts';
+import { TokenBuckets } from '../web/lib/async/token-bucket.ts';
+import { protocolVersion } from '../web/protocol/limits.ts';
 import { turnCredentials, type TurnOptions } from './webrtc/turn-credentials.ts';
-import type { RateHistory, Rates } from '../web/kernel/protocol/operator/price-schema.ts';
-import type { SiteDescription } from '../web/kernel/protocol/operator/site-description.ts';
+import type { RateHistory, Rates } from '../web/protocol/operator/price-schema.ts';
+import type { SiteDescription } from '../web/protocol/operator/site-description.ts';
 
 const directoryPath = '/directory';
 const clientErrorStatuses: Readonly<Record<string, string>> = {

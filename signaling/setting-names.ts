@@ -1,5 +1,5 @@
 // The names and meanings of the server's settings, which are environment variables.
-import { unknownNamesIn } from '../web/kernel/lib/unknown-names.ts';
+import { unknownNamesIn } from '../web/lib/unknown-names.ts';
 import { defaultServerLimits as limits } from './limits.ts';
 
 /** Without these, the site has no encryption, or no access list and deny list. */

@@ -1,7 +1,7 @@
 // Checks Ed25519 signatures with node:crypto, using the raw 32-byte keys that ids contain.
 import { createPublicKey, verify } from 'node:crypto';
-import { bytesOfHex } from '../web/kernel/lib/bytes/bytes.ts';
-import type { IdentityId } from '../web/kernel/lib/ids.ts';
+import { bytesOfHex } from '../web/lib/bytes/bytes.ts';
+import type { IdentityId } from '../web/lib/ids.ts';
 
 /**
  * Whether `identity` signed `bytes`. Never throws: a key that is not a point on the curve gives

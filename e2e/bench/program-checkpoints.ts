@@ -2,9 +2,9 @@
 // time to restore a chain.
 import { readFile } from 'node:fs/promises';
 import { setImmediate } from 'node:timers/promises';
-import { mergeSnapshots } from '../../web/kernel/protocol/checkpoints/merge-snapshots.ts';
-import { totalLength } from '../../web/kernel/lib/bytes/buffer-list.ts';
-import { isMergeDue } from '../../web/kernel/protocol/checkpoints/chain.ts';
+import { mergeSnapshots } from '../../web/protocol/checkpoints/merge-snapshots.ts';
+import { totalLength } from '../../web/lib/bytes/buffer-list.ts';
+import { isMergeDue } from '../../web/protocol/checkpoints/chain.ts';
 import { mergeChain } from '../../web/kernel/services/scheduler/checkpoints/merge-chain.ts';
 import { rewrite } from '../../worker/rewriter/rewrite.ts';
 import { compiledProgram } from '../../web/dev/build/sample-programs-plugin.ts';

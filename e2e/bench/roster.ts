@@ -1,7 +1,7 @@
 // Measures what the Network page costs its viewer: the traffic in a simulated network, and the
 // longest task of a real page while scripted donors report over real sockets.
 import { measureViewer, openCrowdedNetwork } from '../../web/client/sdk/testing/crowded-network.ts';
-import { trackerFrameSchema } from '../../web/kernel/protocol/signaling/tracker.ts';
+import { trackerFrameSchema } from '../../web/protocol/signaling/tracker.ts';
 import { crowdReport, crowdStats } from '../../web/kernel/testing/roster-crowd.ts';
 import { join, testPeer, type TestSocket } from '../../signaling/testing/client.ts';
 import { createAccessibilityChecker } from '../harness/accessibility.ts';

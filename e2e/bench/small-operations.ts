@@ -2,7 +2,7 @@
 // the donors' engine in Node, which leaves NumPy as it is if the code unpacks the wheel itself.
 import { decodeValue } from '../../web/data/values/decode-value.ts';
 import { pythonAssets } from '../../web/dev/build/python-assets.ts';
-import { encodeValue } from '../../web/kernel/lib/encoding/value-codec.ts';
+import { encodeValue } from '../../web/lib/encoding/value-codec.ts';
 import { EngineInNode, unpacked } from '../../worker/engines/testing/node-worker.ts';
 import { wheelsOf } from '../harness/python-wheels.ts';
 import { report } from './report.ts';

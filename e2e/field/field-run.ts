@@ -4,7 +4,7 @@ import { loadavg } from 'node:os';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { Random } from '../../web/kernel/platform.ts';
+import type { Random } from '../../web/platform/ports.ts';
 import { HomeNetworks } from '../harness/nat-networks.ts';
 import type { RunningProgram } from '../harness/shell.ts';
 import { describeTabs } from '../harness/tab-states.ts';

@@ -1,5 +1,5 @@
 // The conditions of a field run: the site, its volunteers, and what happens to them.
-import type { Random } from '../../web/kernel/platform.ts';
+import type { Random } from '../../web/platform/ports.ts';
 import type { HomeLine, NatKind } from '../harness/nat-networks.ts';
 import type { Volunteer, VolunteerOptions } from './volunteer.ts';
 

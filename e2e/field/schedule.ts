@@ -1,5 +1,5 @@
 // Draws all disturbances in advance, so that a seed gives the same ones whatever the timing.
-import type { Random } from '../../web/kernel/platform.ts';
+import type { Random } from '../../web/platform/ports.ts';
 import { drawSeconds, type Disturbance, type Scenario } from './scenario.ts';
 
 export interface Incident {

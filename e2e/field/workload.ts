@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { chmod, mkdir, readdir, readFile } from 'node:fs/promises';
 import { delimiter, join } from 'node:path';
-import type { Random } from '../../web/kernel/platform.ts';
+import type { Random } from '../../web/platform/ports.ts';
 import { cli, Shell, type ProgramOutput, type RunningProgram } from '../harness/shell.ts';
 import { drawSeconds, type Seconds } from './scenario.ts';
 

@@ -1,6 +1,6 @@
 // Faulty donors. An injected script alters the messages between the page and its sandbox, without
 // the product's knowledge.
-import type { FrameToHost, HostToFrame } from '../../web/kernel/protocol/sandbox/frame-messages.ts';
+import type { FrameToHost, HostToFrame } from '../../web/protocol/sandbox/frame-messages.ts';
 import type { Cluster, Peer } from './cluster.ts';
 
 /**

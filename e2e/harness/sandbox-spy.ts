@@ -1,6 +1,6 @@
 // Observes the messages between a page and its sandboxes, for events that the SDK does not report.
 import type { Page } from 'playwright';
-import type { FrameToHost, HostToFrame } from '../../web/kernel/protocol/sandbox/frame-messages.ts';
+import type { FrameToHost, HostToFrame } from '../../web/protocol/sandbox/frame-messages.ts';
 
 declare global {
   /**

@@ -1,5 +1,5 @@
 // The source of a test's random choices, so that a failure can be repeated.
-import type { Random } from '../../web/kernel/platform.ts';
+import type { Random } from '../../web/platform/ports.ts';
 import { seededRandom } from '../../web/kernel/testing/seeded-random.ts';
 import { sized } from './soak-size.ts';
 

@@ -1,10 +1,7 @@
 // Reads what a tab really stores from its IndexedDB, instead of trusting the kernel.
 import type { Page } from 'playwright';
-import { decodeWire } from '../../web/kernel/lib/encoding/wire-codec.ts';
-import type {
-  ObjectManifest,
-  Recoding,
-} from '../../web/kernel/protocol/objects/object-manifest.ts';
+import { decodeWire } from '../../web/lib/encoding/wire-codec.ts';
+import type { ObjectManifest, Recoding } from '../../web/protocol/objects/object-manifest.ts';
 
 export interface StoreContents {
   /** Hashes of the complete slices. A slice's meta entry is written with its last bytes. */

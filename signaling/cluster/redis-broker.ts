@@ -2,7 +2,7 @@
 // nothing is stored in it.
 import { createRequire } from 'node:module';
 import type * as Redis from '@redis/client';
-import { backoffMs } from '../../web/kernel/lib/async/backoff.ts';
+import { backoffMs } from '../../web/lib/async/backoff.ts';
 import { defaultServerLimits } from '../limits.ts';
 import type { ClusterBroker } from './server-cluster.ts';
 

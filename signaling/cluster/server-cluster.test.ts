@@ -1,7 +1,7 @@
 // Tests a cluster of servers with an in-memory broker. For real Redis and real tabs, see
 // e2e/specs/network/multi-server.spec.ts.
 import { afterEach, describe, expect, test } from 'vitest';
-import type { PeerId } from '../../web/kernel/lib/ids.ts';
+import type { PeerId } from '../../web/lib/ids.ts';
 import { join, connectToPeerServer, testPeer, until, type TestSocket } from '../testing/client.ts';
 import { MemoryBroker } from '../testing/memory-broker.ts';
 import { serverUnderTest, type ServerUnderTest } from '../testing/server-under-test.ts';

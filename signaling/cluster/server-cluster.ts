@@ -6,14 +6,14 @@
 //   broker down: each server continues with the tabs it knows, and all exchange snapshots when the broker is back
 import { randomBytes } from 'node:crypto';
 import * as v from 'valibot';
-import type { PeerId } from '../../web/kernel/lib/ids.ts';
+import type { PeerId } from '../../web/lib/ids.ts';
 import {
   groupIdSchema,
   identityIdSchema,
   peerIdSchema,
   storeIdSchema,
-} from '../../web/kernel/protocol/schemas.ts';
-import { announcementSchema } from '../../web/kernel/protocol/signaling/tracker.ts';
+} from '../../web/protocol/schemas.ts';
+import { announcementSchema } from '../../web/protocol/signaling/tracker.ts';
 import type { ServerMetrics } from '../metrics.ts';
 
 /**

@@ -1,10 +1,10 @@
 // Pushes the groups that want workers to the subscribers of one network. The groups lie on a hash
 // ring and each subscriber sees the few that follow its own position, so its sample stays stable
 // while other groups come and go.
-import type { GroupId, PeerId } from '../../web/kernel/lib/ids.ts';
-import { hash53 } from '../../web/kernel/lib/distributed/rendezvous-hashing.ts';
-import { sampledGroupsMax } from '../../web/kernel/protocol/contracts/tracker.ts';
-import type { TrackerFrame } from '../../web/kernel/protocol/signaling/tracker.ts';
+import type { GroupId, PeerId } from '../../web/lib/ids.ts';
+import { hash53 } from '../../web/lib/distributed/rendezvous-hashing.ts';
+import { sampledGroupsMax } from '../../web/protocol/contracts/tracker.ts';
+import type { TrackerFrame } from '../../web/protocol/signaling/tracker.ts';
 
 const batchMs = 100;
 /** A subscriber moves to a new position after one to two times this. */

@@ -1,6 +1,6 @@
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
-import { wireVersion } from '../../web/kernel/limits.ts';
-import { groupId } from '../../web/kernel/lib/ids.ts';
+import { wireVersion } from '../../web/protocol/limits.ts';
+import { groupId } from '../../web/lib/ids.ts';
 import { sendJoin, join, testPeer, until, TestSocket } from '../testing/client.ts';
 import { serverUnderTest, type ServerUnderTest } from '../testing/server-under-test.ts';
 

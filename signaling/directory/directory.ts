@@ -15,20 +15,12 @@ import {
   type DirectoryFrame,
   type DirectoryJoinMessage,
   type DirectoryRefusal,
-} from '../../web/kernel/protocol/signaling/directory.ts';
-import {
-  trackerQueryString,
-  trackerRequestSchema,
-} from '../../web/kernel/protocol/signaling/tracker.ts';
-import { evictOldest } from '../../web/kernel/lib/collections/evict-oldest.ts';
-import { privateSiteMessage } from '../../web/kernel/lib/identity/invite-link.ts';
-import {
-  peerBelongsTo,
-  type GroupId,
-  type IdentityId,
-  type PeerId,
-} from '../../web/kernel/lib/ids.ts';
-import { wireVersion } from '../../web/kernel/limits.ts';
+} from '../../web/protocol/signaling/directory.ts';
+import { trackerQueryString, trackerRequestSchema } from '../../web/protocol/signaling/tracker.ts';
+import { evictOldest } from '../../web/lib/collections/evict-oldest.ts';
+import { privateSiteMessage } from '../../web/lib/identity/invite-link.ts';
+import { peerBelongsTo, type GroupId, type IdentityId, type PeerId } from '../../web/lib/ids.ts';
+import { wireVersion } from '../../web/protocol/limits.ts';
 import { GroupRegistry, type DirectoryMember, type Regrouping } from './group-registry.ts';
 import type { GuardedSocket } from '../http/guarded-socket.ts';
 import type {

@@ -7,7 +7,7 @@ import {
   storeId,
   type GroupId,
   type IdentityId,
-} from '../../web/kernel/lib/ids.ts';
+} from '../../web/lib/ids.ts';
 import {
   GroupRegistry,
   groupPeersWithReturning,

@@ -1,11 +1,11 @@
 // Assigns peers to groups and decides which groups are neighbours. It has no sockets or clock of
 // its own. Networks are isolated from each other.
 import { createHash } from 'node:crypto';
-import { evictOldest } from '../../web/kernel/lib/collections/evict-oldest.ts';
-import { bridgeOrder, GroupRings } from '../../web/kernel/lib/distributed/group-rings.ts';
-import type { GroupId, IdentityId, PeerId, StoreId } from '../../web/kernel/lib/ids.ts';
-import { publicNetwork } from '../../web/kernel/lib/identity/network-key-derivation.ts';
-import { groupAliasesMax, contactsMax } from '../../web/kernel/protocol/contracts/groups.ts';
+import { evictOldest } from '../../web/lib/collections/evict-oldest.ts';
+import { bridgeOrder, GroupRings } from '../../web/lib/distributed/group-rings.ts';
+import type { GroupId, IdentityId, PeerId, StoreId } from '../../web/lib/ids.ts';
+import { publicNetwork } from '../../web/lib/identity/network-key-derivation.ts';
+import { groupAliasesMax, contactsMax } from '../../web/protocol/contracts/groups.ts';
 import { isNear, unknownLocation, distantMembers, type NetworkLocation } from './proximity.ts';
 import { chooseHalf, chooseMerge, SizeHistory } from './regrouping.ts';
 

@@ -1,6 +1,6 @@
 // Tests how peers on three continents are grouped.
 import { describe, expect, test } from 'vitest';
-import { identityId, makePeerId } from '../../web/kernel/lib/ids.ts';
+import { identityId, makePeerId } from '../../web/lib/ids.ts';
 import { seededRandom } from '../../web/kernel/testing/seeded-random.ts';
 import { GroupRegistry, type DirectoryMember } from './group-registry.ts';
 import { defaultServerLimits } from '../limits.ts';

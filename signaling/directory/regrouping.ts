@@ -8,8 +8,8 @@
 // thirds full, distant members are split off once they make up a third of a full group.
 //
 // The thresholds are far enough apart that a merge and a split never undo each other.
-import type { GroupId, PeerId, StoreId } from '../../web/kernel/lib/ids.ts';
-import { hash53 } from '../../web/kernel/lib/distributed/rendezvous-hashing.ts';
+import type { GroupId, PeerId, StoreId } from '../../web/lib/ids.ts';
+import { hash53 } from '../../web/lib/distributed/rendezvous-hashing.ts';
 
 const windowParts = 4;
 

@@ -1,14 +1,14 @@
 // Holds the tabs' sealed status reports, and asks for them while somebody looks. It has no timers:
 // each viewer's query renews the requests that are due, so they end with the last viewer.
-import type { PeerId } from '../../web/kernel/lib/ids.ts';
-import type { MachineTab } from '../../web/kernel/protocol/donors/machines.ts';
+import type { PeerId } from '../../web/lib/ids.ts';
+import type { MachineTab } from '../../web/protocol/donors/machines.ts';
 import {
   silentAfterMs,
   watchLeaseMs,
   watchRenewalMs,
   type Listing,
   type Watch,
-} from '../../web/kernel/protocol/contracts/roster-listing.ts';
+} from '../../web/protocol/contracts/roster-listing.ts';
 
 /** Together, the listed tabs send this many updates of their figures a second. */
 const updatesPerSecond = 50;

@@ -1,17 +1,17 @@
 // Sums up the groups of a network, and chooses those whose tabs a viewer gets listed. Pure.
-import type { GroupId } from '../../web/kernel/lib/ids.ts';
+import type { GroupId } from '../../web/lib/ids.ts';
 import {
   censusGroupsMax,
   sumOfStats,
   tabCoresMax,
   type GroupStats,
-} from '../../web/kernel/protocol/contracts/census.ts';
-import { machinesOf, type MachineTab } from '../../web/kernel/protocol/donors/machines.ts';
+} from '../../web/protocol/contracts/census.ts';
+import { machinesOf, type MachineTab } from '../../web/protocol/donors/machines.ts';
 import {
   listedTabsMax,
   type Listing,
   type RosterTotals,
-} from '../../web/kernel/protocol/contracts/roster-listing.ts';
+} from '../../web/protocol/contracts/roster-listing.ts';
 
 export interface RosterGroup {
   readonly group: GroupId;

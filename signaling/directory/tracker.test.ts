@@ -1,15 +1,15 @@
 import { describe, expect, onTestFinished, test } from 'vitest';
-import type { GroupId, IdentityId, PeerId } from '../../web/kernel/lib/ids.ts';
-import { censusGroupsMax } from '../../web/kernel/protocol/contracts/census.ts';
-import { listedTabsMax } from '../../web/kernel/protocol/contracts/roster-listing.ts';
-import { directoryFrameCharsMax } from '../../web/kernel/protocol/signaling/directory.ts';
+import type { GroupId, IdentityId, PeerId } from '../../web/lib/ids.ts';
+import { censusGroupsMax } from '../../web/protocol/contracts/census.ts';
+import { listedTabsMax } from '../../web/protocol/contracts/roster-listing.ts';
+import { directoryFrameCharsMax } from '../../web/protocol/signaling/directory.ts';
 import {
   dormantNetworkOf,
   keysPerFrameMax,
   keysPerPeerMax,
   type TrackerFrame,
   type TrackerResult,
-} from '../../web/kernel/protocol/signaling/tracker.ts';
+} from '../../web/protocol/signaling/tracker.ts';
 import { seededRandom } from '../../web/kernel/testing/seeded-random.ts';
 import { VirtualClock } from '../../web/kernel/testing/virtual-clock.ts';
 import { GroupRegistry } from './group-registry.ts';

@@ -1,21 +1,18 @@
 // The tracker: soft state that tells a tab which groups to contact. It has no sockets or clock of
 // its own, so the simulators run it too. Entries belong to peers, not groups: they follow a peer
 // through merges and splits, and end with its socket.
-import type { GroupId, PeerId } from '../../web/kernel/lib/ids.ts';
-import { sample } from '../../web/kernel/lib/collections/random-sample.ts';
-import { TokenBucket, type Rate } from '../../web/kernel/lib/async/token-bucket.ts';
-import { contactsMax, groupMembersMax } from '../../web/kernel/protocol/contracts/groups.ts';
+import type { GroupId, PeerId } from '../../web/lib/ids.ts';
+import { sample } from '../../web/lib/collections/random-sample.ts';
+import { TokenBucket, type Rate } from '../../web/lib/async/token-bucket.ts';
+import { contactsMax, groupMembersMax } from '../../web/protocol/contracts/groups.ts';
 import {
   censusOf,
   groupCountMax,
   sumOfStats,
   type Census,
   type GroupStats,
-} from '../../web/kernel/protocol/contracts/census.ts';
-import {
-  sampledGroupsMax,
-  type GroupContacts,
-} from '../../web/kernel/protocol/contracts/tracker.ts';
+} from '../../web/protocol/contracts/census.ts';
+import { sampledGroupsMax, type GroupContacts } from '../../web/protocol/contracts/tracker.ts';
 import {
   dormantNetworkOf,
   isDormantNetwork,
@@ -25,13 +22,13 @@ import {
   type TrackerQuery,
   type TrackerRequest,
   type TrackerResult,
-} from '../../web/kernel/protocol/signaling/tracker.ts';
-import type { MachineTab } from '../../web/kernel/protocol/donors/machines.ts';
+} from '../../web/protocol/signaling/tracker.ts';
+import type { MachineTab } from '../../web/protocol/donors/machines.ts';
 import {
   listedTabsMax,
   type Listing,
   type ListingRequest,
-} from '../../web/kernel/protocol/contracts/roster-listing.ts';
+} from '../../web/protocol/contracts/roster-listing.ts';
 import { ReportBoard } from './report-board.ts';
 import { selectGroups, surveyOf, type NetworkSurvey, type RosterGroup } from './roster-groups.ts';
 import { DemandFeed, type DemandFeedHost } from './demand-feed.ts';

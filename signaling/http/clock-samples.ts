@@ -1,6 +1,6 @@
 // Serves the time by the server's clock and by the median of other clients' clocks (one sample per
 // address), so that a tab need not trust the server's clock alone.
-import { evictOldest } from '../../web/kernel/lib/collections/evict-oldest.ts';
+import { evictOldest } from '../../web/lib/collections/evict-oldest.ts';
 
 export interface ClockResponse {
   /** By this server's clock, in ms since 1970. */

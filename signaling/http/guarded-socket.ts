@@ -3,7 +3,7 @@
 import type { WebSocket } from 'ws';
 import type { ServerLimits } from '../limits.ts';
 import type { ServerMetrics, RefusalReason } from '../metrics.ts';
-import { TokenBucket, type Rate } from '../../web/kernel/lib/async/token-bucket.ts';
+import { TokenBucket, type Rate } from '../../web/lib/async/token-bucket.ts';
 
 export type SocketEndpoint = 'directory' | 'introductions';
 

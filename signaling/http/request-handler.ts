@@ -5,7 +5,7 @@ import { promisify } from 'node:util';
 import { brotliCompress, constants } from 'node:zlib';
 import { lockFileName, packagesPath } from '../../web/data/values/python/pyodide-lock-file.ts';
 import { registryPath } from '../../web/data/packages/registry-protocol.ts';
-import { privateSiteMessage } from '../../web/kernel/lib/identity/invite-link.ts';
+import { privateSiteMessage } from '../../web/lib/identity/invite-link.ts';
 import {
   embedHeaders,
   fileHeaders,

@@ -4,7 +4,7 @@ import { STATUS_CODES, type IncomingMessage } from 'node:http';
 import type { Duplex } from 'node:stream';
 import { WebSocketServer } from 'ws';
 import { forwardedFor, requestAddress, KeyedCounter } from '../client-address.ts';
-import { relayFrameBytesMax } from '../../web/kernel/protocol/signaling/relay.ts';
+import { relayFrameBytesMax } from '../../web/protocol/signaling/relay.ts';
 import { GuardedSocket, type SocketEndpoint } from './guarded-socket.ts';
 import type { ServerLimits } from '../limits.ts';
 import type { ServerMetrics, RefusalReason } from '../metrics.ts';

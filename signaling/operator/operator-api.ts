@@ -11,14 +11,14 @@
 import { appendFile, stat } from 'node:fs/promises';
 import type { IncomingMessage } from 'node:http';
 import { join } from 'node:path';
-import type { IdentityId } from '../../web/kernel/lib/ids.ts';
-import { parseSignedText, signedText } from '../../web/kernel/protocol/operator/deny-list.ts';
-import { denyListBytesMax } from '../../web/kernel/limits.ts';
+import type { IdentityId } from '../../web/lib/ids.ts';
+import { parseSignedText, signedText } from '../../web/protocol/operator/deny-list.ts';
+import { denyListBytesMax } from '../../web/protocol/limits.ts';
 import {
   listKinds,
   proofHeader,
   requestStatement,
-} from '../../web/kernel/protocol/operator/signed-lists.ts';
+} from '../../web/protocol/operator/signed-lists.ts';
 import { inheritOwner } from '../owned-files.ts';
 import { requestAddress } from '../client-address.ts';
 import { isSignedBy } from '../verify-signature.ts';
@@ -31,7 +31,7 @@ import {
   readFileIfExists,
 } from './operator-files.ts';
 import { ServedList } from './served-list.ts';
-import { TokenBucket, TokenBuckets } from '../../web/kernel/lib/async/token-bucket.ts';
+import { TokenBucket, TokenBuckets } from '../../web/lib/async/token-bucket.ts';
 
 /** How long a signed request is valid. */
 const proofMsMax = 60_000;

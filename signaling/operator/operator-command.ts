@@ -1,14 +1,14 @@
 // Implements `lull operator <command>`, which works on the files in OPERATOR_DIRECTORY.
 import { randomBytes } from 'node:crypto';
 import { join } from 'node:path';
-import { nameOf } from '../../web/kernel/lib/identity/generated-names.ts';
+import { nameOf } from '../../web/lib/identity/generated-names.ts';
 import {
   noteCharsMax,
   withApproval,
   withMinimumVersion,
   withoutApproval,
   type CodePolicy,
-} from '../../web/kernel/protocol/operator/code-policy.ts';
+} from '../../web/protocol/operator/code-policy.ts';
 import {
   deniedByLink,
   deniedKinds,
@@ -17,13 +17,13 @@ import {
   type DeniedKind,
   type DenyEntry,
   type DenyList,
-} from '../../web/kernel/protocol/operator/deny-list.ts';
+} from '../../web/protocol/operator/deny-list.ts';
 import {
   codePolicyKind,
   denyListKind,
   type ListKind,
   type Versioned,
-} from '../../web/kernel/protocol/operator/signed-lists.ts';
+} from '../../web/protocol/operator/signed-lists.ts';
 import { makePrivateFolder, writeFileAtomically } from '../owned-files.ts';
 import {
   signList,

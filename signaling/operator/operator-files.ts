@@ -3,18 +3,18 @@
 import { createPrivateKey, createPublicKey, sign, type KeyObject } from 'node:crypto';
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { identityId, isHex64, type IdentityId } from '../../web/kernel/lib/ids.ts';
-import { bytesOfHex, hexOf } from '../../web/kernel/lib/bytes/bytes.ts';
+import { identityId, isHex64, type IdentityId } from '../../web/lib/ids.ts';
+import { bytesOfHex, hexOf } from '../../web/lib/bytes/bytes.ts';
 import {
   parseSignedText,
   readReport,
   reportStatement,
   signedText,
   type Report,
-} from '../../web/kernel/protocol/operator/deny-list.ts';
-import type { ListKind, Versioned } from '../../web/kernel/protocol/operator/signed-lists.ts';
-import { encodeWire } from '../../web/kernel/lib/encoding/wire-codec.ts';
-import { denyListBytesMax } from '../../web/kernel/limits.ts';
+} from '../../web/protocol/operator/deny-list.ts';
+import type { ListKind, Versioned } from '../../web/protocol/operator/signed-lists.ts';
+import { encodeWire } from '../../web/lib/encoding/wire-codec.ts';
+import { denyListBytesMax } from '../../web/protocol/limits.ts';
 import { isSignedBy } from '../verify-signature.ts';
 
 /**

@@ -10,16 +10,16 @@ import {
   denyListKind,
   proofHeader,
   requestStatement,
-} from '../../web/kernel/protocol/operator/signed-lists.ts';
-import { encodeWire } from '../../web/kernel/lib/encoding/wire-codec.ts';
-import { hexOf } from '../../web/kernel/lib/bytes/bytes.ts';
+} from '../../web/protocol/operator/signed-lists.ts';
+import { encodeWire } from '../../web/lib/encoding/wire-codec.ts';
+import { hexOf } from '../../web/lib/bytes/bytes.ts';
 import {
   denyListStatement,
   parseSignedText,
   readDenyList,
   reportStatement,
   signedText,
-} from '../../web/kernel/protocol/operator/deny-list.ts';
+} from '../../web/protocol/operator/deny-list.ts';
 import { isSignedBy } from '../verify-signature.ts';
 import type { ServerLimits } from '../limits.ts';
 import { runOperatorCommand, operatorUsage } from './operator-command.ts';

@@ -2,8 +2,8 @@
 // line and the console can change it.
 import { stat } from 'node:fs/promises';
 import { join } from 'node:path';
-import type { IdentityId } from '../../web/kernel/lib/ids.ts';
-import type { ListKind } from '../../web/kernel/protocol/operator/signed-lists.ts';
+import type { IdentityId } from '../../web/lib/ids.ts';
+import type { ListKind } from '../../web/protocol/operator/signed-lists.ts';
 import { writeFileAtomically } from '../owned-files.ts';
 import { verifyList, readFileIfExists } from './operator-files.ts';
 

@@ -1,5 +1,5 @@
 // Limits how much the visitors of a public site can make it download and send.
-import { TokenBucket, TokenBuckets, type Rate } from '../../web/kernel/lib/async/token-bucket.ts';
+import { TokenBucket, TokenBuckets, type Rate } from '../../web/lib/async/token-bucket.ts';
 import type { ServerLimits } from '../limits.ts';
 
 const addressShare = 0.1;

@@ -7,7 +7,7 @@ import { gzipSync } from 'node:zlib';
 import { expect, onTestFinished, test } from 'vitest';
 import { RegistryClient } from '../../web/data/packages/registry-client.ts';
 import { registryHeader } from '../../web/data/packages/registry-protocol.ts';
-import { networkHeader } from '../../web/kernel/protocol/signaling/directory.ts';
+import { networkHeader } from '../../web/protocol/signaling/directory.ts';
 import {
   startMockRegistry,
   tarballOf,

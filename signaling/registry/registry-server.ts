@@ -5,7 +5,7 @@ import {
   routeOf,
   type Refusal,
 } from '../../web/data/packages/registry-protocol.ts';
-import { isLoopbackHostname } from '../../web/kernel/lib/is-loopback-hostname.ts';
+import { isLoopbackHostname } from '../../web/lib/is-loopback-hostname.ts';
 import { forwardedFor, requestAddress } from '../client-address.ts';
 import { longPoll, sendFile, sendJson } from '../http/package-responses.ts';
 import { DownloadError } from '../http/upstream.ts';

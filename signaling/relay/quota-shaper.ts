@@ -3,7 +3,7 @@
 //
 // Frames wait here, not in their sender's socket: a store node serves all its readers over one
 // socket, and pausing that for the heaviest would stall them all.
-import { TokenBucket, TokenBuckets, type Rate } from '../../web/kernel/lib/async/token-bucket.ts';
+import { TokenBucket, TokenBuckets, type Rate } from '../../web/lib/async/token-bucket.ts';
 import type { ServerLimits } from '../limits.ts';
 import { FairQueue, type QueuedItem } from './fair-queue.ts';
 

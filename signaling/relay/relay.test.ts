@@ -4,7 +4,7 @@ import {
   decodeRelayFrame,
   encodeRelayFrame,
   type RelayFrame,
-} from '../../web/kernel/protocol/signaling/relay.ts';
+} from '../../web/protocol/signaling/relay.ts';
 import { GuardedSocket } from '../http/guarded-socket.ts';
 import { defaultServerLimits, type ServerLimits } from '../limits.ts';
 import { ServerMetrics } from '../metrics.ts';

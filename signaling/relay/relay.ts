@@ -1,11 +1,11 @@
 // Forwards encrypted frames between peers of one network that cannot connect over WebRTC
-// (web/kernel/protocol/signaling/relay.ts). It keeps nothing of a link but its queued frames.
+// (web/protocol/signaling/relay.ts). It keeps nothing of a link but its queued frames.
 //
 // A fast sender is slowed down by not reading its socket. A slow reader never slows its senders,
 // whose other links would stall: their windows bound its queue, and frames beyond that are dropped.
-import { TokenBucket, TokenBuckets } from '../../web/kernel/lib/async/token-bucket.ts';
-import type { PeerId } from '../../web/kernel/lib/ids.ts';
-import { linksMax } from '../../web/kernel/limits.ts';
+import { TokenBucket, TokenBuckets } from '../../web/lib/async/token-bucket.ts';
+import type { PeerId } from '../../web/lib/ids.ts';
+import { linksMax } from '../../web/protocol/limits.ts';
 import {
   decodeRelayFrame,
   encodeRelayFrame,
@@ -13,7 +13,7 @@ import {
   isRelayNotice,
   type RelayFrame,
   type RelayNotice,
-} from '../../web/kernel/protocol/signaling/relay.ts';
+} from '../../web/protocol/signaling/relay.ts';
 import type { ServerCluster } from '../cluster/server-cluster.ts';
 import type { GuardedSocket } from '../http/guarded-socket.ts';
 import type { ServerLimits } from '../limits.ts';

@@ -1,7 +1,7 @@
 // Test clients: peers with real keys, and WebSockets whose frames a test can await in order.
 import { generateKeyPairSync, randomBytes, sign } from 'node:crypto';
 import { WebSocket, type ClientOptions } from 'ws';
-import { hexOf } from '../../web/kernel/lib/bytes/bytes.ts';
+import { hexOf } from '../../web/lib/bytes/bytes.ts';
 import {
   makePeerId,
   storeId,
@@ -9,15 +9,15 @@ import {
   type IdentityId,
   type PeerId,
   type StoreId,
-} from '../../web/kernel/lib/ids.ts';
+} from '../../web/lib/ids.ts';
 import {
   introductionProofBytes,
   introductionToken,
   joinProofBytes,
   type DirectoryFrame,
-} from '../../web/kernel/protocol/signaling/directory.ts';
-import { trackerQueryString } from '../../web/kernel/protocol/signaling/tracker.ts';
-import { wireVersion } from '../../web/kernel/limits.ts';
+} from '../../web/protocol/signaling/directory.ts';
+import { trackerQueryString } from '../../web/protocol/signaling/tracker.ts';
+import { wireVersion } from '../../web/protocol/limits.ts';
 
 const waitMsMax = 4_000;
 

@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
-import { introductionToken } from '../../web/kernel/protocol/signaling/directory.ts';
+import { introductionToken } from '../../web/protocol/signaling/directory.ts';
 import {
   TestSocket,
   join,

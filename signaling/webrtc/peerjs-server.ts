@@ -9,12 +9,12 @@ import express from 'express';
 import { ExpressPeerServer } from 'peer';
 import * as v from 'valibot';
 import type { WebSocketServer } from 'ws';
-import { isPeerId, peerBelongsTo, type PeerId } from '../../web/kernel/lib/ids.ts';
+import { isPeerId, peerBelongsTo, type PeerId } from '../../web/lib/ids.ts';
 import {
   introductionProofBytes,
   parseIntroductionToken,
-} from '../../web/kernel/protocol/signaling/directory.ts';
-import { peerIdSchema } from '../../web/kernel/protocol/schemas.ts';
+} from '../../web/protocol/signaling/directory.ts';
+import { peerIdSchema } from '../../web/protocol/schemas.ts';
 import type { GuardedSocket } from '../http/guarded-socket.ts';
 import { isSignedBy } from '../verify-signature.ts';
 import type { ServerLimits } from '../limits.ts';
@@ -22,7 +22,7 @@ import type { ServerMetrics } from '../metrics.ts';
 import type { ServerCluster } from '../cluster/server-cluster.ts';
 import type { SocketHandler } from '../http/socket-gate.ts';
 import { StoppableTimers } from './stoppable-timers.ts';
-import { TokenBucket } from '../../web/kernel/lib/async/token-bucket.ts';
+import { TokenBucket } from '../../web/lib/async/token-bucket.ts';
 
 /** The path that PeerJS itself uses for `path: '/peerjs'`. */
 export const introductionsPath = '/peerjs/peerjs';

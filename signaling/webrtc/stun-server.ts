@@ -12,7 +12,7 @@ import os from 'node:os';
 import { addressBytes, addressKey } from '../client-address.ts';
 import type { ServerLimits } from '../limits.ts';
 import type { ServerMetrics } from '../metrics.ts';
-import { TokenBucket, TokenBuckets } from '../../web/kernel/lib/async/token-bucket.ts';
+import { TokenBucket, TokenBuckets } from '../../web/lib/async/token-bucket.ts';
 
 export interface StunOptions {
   /** null: the HTTP server's address. */

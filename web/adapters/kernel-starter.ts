@@ -17,15 +17,12 @@ import { hasOtherWireVersion } from './server/site-upgrade.ts';
 import { webDigest } from './profile/web-crypto.ts';
 import { migrateStorage } from '../kernel/storage-migration.ts';
 import { startKernel, type Kernel, type KernelOptions } from '../kernel/kernel.ts';
-import { hexOf } from '../kernel/lib/bytes/bytes.ts';
-import type { PeerId } from '../kernel/lib/ids.ts';
-import type { OutdatedCause } from '../kernel/lib/jobs/activity.ts';
-import type { Outcome } from '../kernel/lib/outcome.ts';
-import type { Directory, Platform, Storage, Transport } from '../kernel/platform.ts';
-import {
-  introductionProofBytes,
-  introductionToken,
-} from '../kernel/protocol/signaling/directory.ts';
+import { hexOf } from '../lib/bytes/bytes.ts';
+import type { PeerId } from '../lib/ids.ts';
+import type { OutdatedCause } from '../protocol/jobs/activity.ts';
+import type { Outcome } from '../lib/outcome.ts';
+import type { Directory, Platform, Storage, Transport } from '../platform/ports.ts';
+import { introductionProofBytes, introductionToken } from '../protocol/signaling/directory.ts';
 
 export interface StarterOptions extends Pick<
   Platform,

@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
-import { resourcesContract } from '../kernel/protocol/contracts/resources.ts';
+import { resourcesContract } from '../protocol/contracts/resources.ts';
 import { DispatcherTab } from '../kernel/testing/connected-dispatchers.ts';
 import { fakeResourceState, type ResourceChanges } from '../kernel/testing/fake-resources.ts';
 import { VirtualClock } from '../kernel/testing/virtual-clock.ts';

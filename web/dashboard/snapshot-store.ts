@@ -1,28 +1,28 @@
 // The store that pages read, fed by the kernel's publications. It exposes no kernel objects.
 import { createStore, type StoreApi } from 'zustand/vanilla';
-import { abuseContract, type DeniedState } from '../kernel/protocol/contracts/abuse.ts';
-import { nameOf } from '../kernel/lib/identity/generated-names.ts';
-import { appsContract } from '../kernel/protocol/contracts/apps.ts';
-import { blocksContract } from '../kernel/protocol/contracts/blocks.ts';
-import { dormancyContract } from '../kernel/protocol/contracts/dormancy.ts';
-import { executorContract, type Running } from '../kernel/protocol/contracts/executor.ts';
-import { groupsContract, type GroupsView } from '../kernel/protocol/contracts/groups.ts';
+import { abuseContract, type DeniedState } from '../protocol/contracts/abuse.ts';
+import { nameOf } from '../lib/identity/generated-names.ts';
+import { appsContract } from '../protocol/contracts/apps.ts';
+import { blocksContract } from '../protocol/contracts/blocks.ts';
+import { dormancyContract } from '../protocol/contracts/dormancy.ts';
+import { executorContract, type Running } from '../protocol/contracts/executor.ts';
+import { groupsContract, type GroupsView } from '../protocol/contracts/groups.ts';
 import {
   ledgerContract,
   type ClockRelationOfJob,
   type JobSummary,
-} from '../kernel/protocol/contracts/ledger.ts';
-import { membershipContract, type GroupView } from '../kernel/protocol/contracts/membership.ts';
-import { namesContract } from '../kernel/protocol/contracts/names.ts';
-import { networkContract, type LinkInfo } from '../kernel/protocol/contracts/network.ts';
-import { resourcesContract, type ResourceState } from '../kernel/protocol/contracts/resources.ts';
-import { schedulerContract } from '../kernel/protocol/contracts/scheduler.ts';
-import type { PublicationOf } from '../kernel/protocol/contract.ts';
-import type { SiteDescription } from '../kernel/protocol/operator/site-description.ts';
-import type { RosterTotals } from '../kernel/protocol/contracts/roster-listing.ts';
-import { storeNodeReason } from '../kernel/protocol/donors/offer.ts';
-import type { Cancel } from '../kernel/platform.ts';
-import type { Bus } from '../kernel/service.ts';
+} from '../protocol/contracts/ledger.ts';
+import { membershipContract, type GroupView } from '../protocol/contracts/membership.ts';
+import { namesContract } from '../protocol/contracts/names.ts';
+import { networkContract, type LinkInfo } from '../protocol/contracts/network.ts';
+import { resourcesContract, type ResourceState } from '../protocol/contracts/resources.ts';
+import { schedulerContract } from '../protocol/contracts/scheduler.ts';
+import type { PublicationOf } from '../protocol/contract.ts';
+import type { SiteDescription } from '../protocol/operator/site-description.ts';
+import type { RosterTotals } from '../protocol/contracts/roster-listing.ts';
+import { storeNodeReason } from '../protocol/donors/offer.ts';
+import type { Cancel } from '../platform/ports.ts';
+import type { Bus } from '../platform/service.ts';
 import { GroupObserver } from './sources/group-observer.ts';
 import { withConcurrency, withRepair, type NetworkHistory } from './sources/network-history.ts';
 import type { DatedRoster } from './sources/roster-changes.ts';

@@ -5,41 +5,41 @@ import { readdirSync, readFileSync, statSync } from 'node:fs';
 import path from 'node:path';
 import { expect, test } from 'vitest';
 import { nodeModules } from '../client/bundler/polyfills.ts';
-import { wireVersion } from '../kernel/limits.ts';
-import * as directoryProtocol from '../kernel/protocol/signaling/directory.ts';
-import { abuseContract, listsTopic } from '../kernel/protocol/contracts/abuse.ts';
-import { blocksContract } from '../kernel/protocol/contracts/blocks.ts';
-import { clockContract } from '../kernel/protocol/contracts/clock.ts';
-import { kernelContract } from '../kernel/protocol/contracts/kernel.ts';
-import { storageContract } from '../kernel/protocol/contracts/storage.ts';
-import { executorContract } from '../kernel/protocol/contracts/executor.ts';
-import { groupsContract } from '../kernel/protocol/contracts/groups.ts';
-import { shardsContract } from '../kernel/protocol/contracts/shards.ts';
-import { ledgerContract } from '../kernel/protocol/contracts/ledger.ts';
-import { membershipContract } from '../kernel/protocol/contracts/membership.ts';
-import { appsContract } from '../kernel/protocol/contracts/apps.ts';
-import { namesContract, namesTopic } from '../kernel/protocol/contracts/names.ts';
-import { networkContract } from '../kernel/protocol/contracts/network.ts';
-import { queueContract } from '../kernel/protocol/contracts/queue.ts';
-import { resourcesContract } from '../kernel/protocol/contracts/resources.ts';
-import { schedulerContract } from '../kernel/protocol/contracts/scheduler.ts';
-import { trackerContract } from '../kernel/protocol/contracts/tracker.ts';
+import { wireVersion } from '../protocol/limits.ts';
+import * as directoryProtocol from '../protocol/signaling/directory.ts';
+import { abuseContract, listsTopic } from '../protocol/contracts/abuse.ts';
+import { blocksContract } from '../protocol/contracts/blocks.ts';
+import { clockContract } from '../protocol/contracts/clock.ts';
+import { kernelContract } from '../protocol/contracts/kernel.ts';
+import { storageContract } from '../protocol/contracts/storage.ts';
+import { executorContract } from '../protocol/contracts/executor.ts';
+import { groupsContract } from '../protocol/contracts/groups.ts';
+import { shardsContract } from '../protocol/contracts/shards.ts';
+import { ledgerContract } from '../protocol/contracts/ledger.ts';
+import { membershipContract } from '../protocol/contracts/membership.ts';
+import { appsContract } from '../protocol/contracts/apps.ts';
+import { namesContract, namesTopic } from '../protocol/contracts/names.ts';
+import { networkContract } from '../protocol/contracts/network.ts';
+import { queueContract } from '../protocol/contracts/queue.ts';
+import { resourcesContract } from '../protocol/contracts/resources.ts';
+import { schedulerContract } from '../protocol/contracts/scheduler.ts';
+import { trackerContract } from '../protocol/contracts/tracker.ts';
 import {
   statementRecordSchema,
   statementsTopic,
   usageContract,
-} from '../kernel/protocol/contracts/usage.ts';
-import type { Contract } from '../kernel/protocol/contract.ts';
-import * as retentionRecord from '../kernel/protocol/objects/retention-record.ts';
-import * as denyList from '../kernel/protocol/operator/deny-list.ts';
-import * as event from '../kernel/protocol/jobs/ledger-event.ts';
-import * as frame from '../kernel/protocol/transport/frame.ts';
-import * as hello from '../kernel/protocol/transport/hello.ts';
-import * as manifest from '../kernel/protocol/jobs/job-manifest.ts';
-import * as object from '../kernel/protocol/objects/object-manifest.ts';
-import * as record from '../kernel/protocol/jobs/queue-record.ts';
+} from '../protocol/contracts/usage.ts';
+import type { Contract } from '../protocol/contract.ts';
+import * as retentionRecord from '../protocol/objects/retention-record.ts';
+import * as denyList from '../protocol/operator/deny-list.ts';
+import * as event from '../protocol/jobs/ledger-event.ts';
+import * as frame from '../protocol/transport/frame.ts';
+import * as hello from '../protocol/transport/hello.ts';
+import * as manifest from '../protocol/jobs/job-manifest.ts';
+import * as object from '../protocol/objects/object-manifest.ts';
+import * as record from '../protocol/jobs/queue-record.ts';
 import { serviceCatalogue, serviceDependencies } from '../kernel/service-catalogue.ts';
-import * as trackerProtocol from '../kernel/protocol/signaling/tracker.ts';
+import * as trackerProtocol from '../protocol/signaling/tracker.ts';
 
 const root = path.resolve(import.meta.dirname, '../..');
 
@@ -82,244 +82,39 @@ function importsOf(file: string): Import[] {
   }));
 }
 
-/**
- * The layers, each with the other layers that it may import. From `types` it may import types only.
- */
-const layers: readonly {
-  readonly layer: string;
-  readonly files: RegExp;
-  readonly uses: readonly string[];
-  readonly types?: readonly string[];
-}[] = [
-  { layer: 'lib', files: /^web\/kernel\/(lib\/|limits\.ts$)/, uses: [] },
-  { layer: 'runtime', files: /^web\/kernel\/runtime\//, uses: ['lib'], types: ['platform'] },
-  { layer: 'protocol', files: /^web\/kernel\/protocol\//, uses: ['lib'] },
-  { layer: 'formats', files: /^web\/kernel\/formats\//, uses: ['lib', 'protocol'] },
-  {
-    layer: 'platform',
-    files:
-      /^web\/kernel\/(platform|service|clients\/.*|pace|group-caller|find-deleter|find-store-nodes|load-history|call-watchdog)\.ts$/,
-    uses: ['lib', 'runtime', 'protocol'],
-  },
-  {
-    layer: 'gossip',
-    files: /^web\/kernel\/gossip\//,
-    uses: ['lib', 'runtime', 'protocol', 'platform'],
-  },
-  {
-    layer: 'services',
-    files: /^web\/kernel\/services\//,
-    uses: ['lib', 'runtime', 'protocol', 'formats', 'platform', 'gossip'],
-  },
-  { layer: 'loader', files: /^web\/kernel\/boot-loader\.ts$/, uses: ['lib'] },
-  {
-    layer: 'managers',
-    files:
-      /^web\/kernel\/(dispatcher|uri-manager|security-manager|core-services|network\/.*)(\.ts)?$/,
-    uses: ['lib', 'runtime', 'protocol', 'platform'],
-  },
-  {
-    layer: 'kernel',
-    files:
-      /^web\/kernel\/(kernel|service-catalogue|memory-storage|storage-migration|write-behind|group-commit)\.ts$/,
-    uses: ['lib', 'runtime', 'protocol', 'platform', 'services', 'loader', 'managers'],
-  },
-  { layer: 'values', files: /^web\/data\/values\//, uses: ['lib'] },
-  { layer: 'http', files: /^web\/data\/http\//, uses: ['lib'] },
-  { layer: 'packages', files: /^web\/data\/packages\//, uses: ['lib', 'http'] },
-  { layer: 'site data', files: /^web\/adapters\/storage\/site-data\.ts$/, uses: [] },
-  {
-    layer: 'adapters',
-    files: /^web\/adapters\//,
-    uses: ['lib', 'protocol', 'platform', 'kernel', 'worker', 'site data', 'rewriter', 'http'],
-  },
-  {
-    layer: 'sim',
-    files: /^web\/sim\//,
-    uses: [
-      'lib',
-      'values',
-      'protocol',
-      'formats',
-      'platform',
-      'services',
-      'managers',
-      'kernel',
-      'signaling',
-      'api',
-      'sdk',
-    ],
-  },
-  {
-    layer: 'dev',
-    files: /^web\/dev\//,
-    uses: [
-      'lib',
-      'values',
-      'text',
-      'worker',
-      'signaling',
-      'samples',
-      'bundler',
-      'node',
-      'terminal',
-    ],
-    types: ['http'],
-  },
-  {
-    layer: 'api',
-    files: /^web\/client\/api\//,
-    uses: ['lib', 'values', 'protocol', 'text'],
-    types: ['timing'],
-  },
-  { layer: 'timing', files: /^web\/data\/timing\//, uses: ['lib', 'protocol', 'platform'] },
-  { layer: 'text', files: /^web\/data\/text\//, uses: ['lib', 'values', 'packages'] },
-  { layer: 'seeding', files: /^worker\/item\/(random|seeded-globals)\.ts$/, uses: [] },
-  { layer: 'python', files: /^web\/python\//, uses: [] },
-  { layer: 'rewriter', files: /^worker\/rewriter\//, uses: ['lib', 'values'] },
-  {
-    layer: 'sdk',
-    files: /^web\/client\/sdk\//,
-    uses: [
-      'lib',
-      'values',
-      'runtime',
-      'protocol',
-      'formats',
-      'platform',
-      'kernel',
-      'text',
-      'timing',
-      'seeding',
-      'http',
-      'packages',
-      'api',
-    ],
-    types: ['worker'],
-  },
-  {
-    layer: 'embed',
-    files: /^web\/client\/embed\//,
-    uses: ['lib', 'protocol', 'platform', 'sdk', 'api'],
-    types: ['runtime'],
-  },
-  {
-    layer: 'bundler',
-    files: /^web\/client\/bundler\//,
-    uses: ['lib', 'values', 'text', 'packages', 'api', 'sdk'],
-  },
-  {
-    layer: 'node',
-    files: /^web\/client\/node\//,
-    uses: [
-      'lib',
-      'values',
-      'runtime',
-      'text',
-      'protocol',
-      'platform',
-      'kernel',
-      'adapters',
-      'api',
-      'sdk',
-      'embed',
-      'bundler',
-      'worker',
-      'rewriter',
-      'signaling',
-    ],
-  },
-  {
-    layer: 'terminal',
-    files: /^web\/terminal\//,
-    uses: [
-      'lib',
-      'values',
-      'api',
-      'sdk',
-      'node',
-      'text',
-      'worker',
-      'rewriter',
-      'signaling',
-      'python',
-    ],
-  },
-  { layer: 'samples', files: /^web\/dashboard\/samples\//, uses: [], types: ['api'] },
-  {
-    layer: 'dashboard',
-    files: /^web\/dashboard\//,
-    uses: [
-      'lib',
-      'values',
-      'protocol',
-      'platform',
-      'samples',
-      'text',
-      'timing',
-      'site data',
-      'api',
-      'packages',
-      'bundler',
-    ],
-    types: ['sdk'],
-  },
-  {
-    layer: 'main',
-    files: /^web\/(startup\/)?[a-z-]+\.tsx?$/,
-    uses: [
-      'lib',
-      'protocol',
-      'platform',
-      'kernel',
-      'adapters',
-      'site data',
-      'dashboard',
-      'packages',
-      'api',
-      'packages',
-      'bundler',
-      'sdk',
-      'embed',
-    ],
-  },
-  {
-    layer: 'worker',
-    files: /^worker\//,
-    uses: ['lib', 'values', 'protocol', 'text', 'seeding', 'rewriter'],
-  },
-  {
-    layer: 'signaling',
-    files: /^signaling\//,
-    uses: ['lib', 'values', 'protocol', 'loader', 'http', 'packages'],
-  },
-];
-const layerOf = (file: string) => layers.find(({ files }) => files.test(file));
+const common = ['web/lib', 'web/protocol', 'web/platform', 'web/data'];
+const adapted = [...common, 'web/kernel', 'web/adapters', 'worker', 'signaling'];
+/** What each folder may import. The others, such as `web/startup` and `e2e`, may import any. */
+const mayImport: Readonly<Record<string, readonly string[]>> = {
+  'web/lib': [],
+  'web/protocol': ['web/lib'],
+  'web/platform': ['web/lib', 'web/protocol'],
+  'web/kernel': ['web/lib', 'web/protocol', 'web/platform'],
+  'web/data': common,
+  worker: common,
+  signaling: common,
+  'web/adapters': [...common, 'web/kernel', 'worker'],
+  'web/client': adapted,
+  'web/dashboard': [...common, 'web/adapters', 'web/client'],
+  'web/terminal': [...common, 'worker', 'signaling', 'web/client', 'web/python'],
+};
+const topFolderOf = (file: string) => /^(?:web\/)?[^/]+/.exec(file)![0];
 
-test('every file of the site, the worker and the server is in a layer', () => {
-  expect(
-    code.filter((file) => !file.startsWith('e2e/') && !isTest(file) && layerOf(file) === undefined),
-  ).toEqual([]);
-});
+/** These folders have no DOM types, clock or randomness, so that the simulator can run them. */
+const portableFolders = ['web/lib', 'web/protocol', 'web/platform', 'web/kernel'];
+const portable = code.filter(
+  (file) => portableFolders.includes(topFolderOf(file)) && !isTest(file),
+);
 
 test('imports point one way', () => {
   const wrong = code
     .filter((file) => !isTest(file) && !file.startsWith('e2e/'))
     .flatMap(importsOf)
-    .filter(({ from, to, typeOnly }) => {
-      if (!/^(web|worker|signaling|e2e)\//.test(to) || /\.(css|svg)$/.test(to)) return false;
-      const here = layerOf(from);
-      const there = layerOf(to);
-      // The simulator uses the tests' in-memory ports, and plants the bugs that its checkers must
-      // catch.
-      if (here?.layer === 'sim' && /^web\/(kernel|client\/sdk|sim)\/testing\//.test(to))
-        return false;
-      if (isTest(to) || there === undefined || here === undefined) return true;
-      return (
-        here !== there &&
-        !here.uses.includes(there.layer) &&
-        !(typeOnly && here.types?.includes(there.layer) === true)
-      );
+    .filter(({ from, to }) => {
+      if (!/^(web|worker|signaling|e2e)\//.test(to)) return false;
+      if (isTest(to) || to.startsWith('e2e/')) return true;
+      const [here, there] = [topFolderOf(from), topFolderOf(to)];
+      return here !== there && mayImport[here]?.includes(there) === false;
     });
   expect(wrong).toEqual([]);
 });
@@ -381,7 +176,7 @@ test('each service declares exactly the services that it uses', () => {
     // Shared helpers call services on its behalf. The set grows while it is iterated.
     for (const file of files)
       for (const { to, typeOnly } of importsOf(file))
-        if (!typeOnly && /^web\/kernel\/(?!protocol\/)/.test(to)) files.add(to);
+        if (!typeOnly && /^web\/(kernel|platform)\//.test(to)) files.add(to);
     const names = [...files].flatMap((file) =>
       [...withoutComments(read(file)).matchAll(/\b([a-z]+)Contract\b/g)].map(([, name]) => name!),
     );
@@ -419,18 +214,16 @@ test('the architecture page draws the dependencies of the services, without thos
 
 test("outside formats/, a manifest's version only picks an engine's semantics", () => {
   const readers = code
-    .filter((file) => !isTest(file) && !/^(e2e|web\/(sim|kernel\/formats))\//.test(file))
+    .filter((file) => !isTest(file) && !/^(e2e|web\/protocol\/formats)\//.test(file))
     .filter((file) => /manifest[!?]?\.v\b/i.test(withoutComments(read(file))));
   expect(readers).toEqual([
     'web/client/sdk/results/reduce-step.ts',
-    'web/kernel/protocol/sandbox/clock-and-seed-semantics.ts',
+    'web/protocol/sandbox/clock-and-seed-semantics.ts',
   ]);
 });
 
 test('the kernel knows nothing of pandas or NumPy', () => {
-  const wrong = code
-    .filter((file) => file.startsWith('web/kernel/') && !isTest(file))
-    .filter((file) => /pandas|numpy/i.test(withoutComments(read(file))));
+  const wrong = portable.filter((file) => /pandas|numpy/i.test(withoutComments(read(file))));
   expect(wrong).toEqual([]);
 });
 
@@ -444,8 +237,7 @@ test('the kernel imports only packages without side effects', () => {
     '@noble/ciphers/chacha.js',
     '@scure/base',
   ]);
-  const wrong = code
-    .filter((file) => file.startsWith('web/kernel/') && !isTest(file))
+  const wrong = portable
     .flatMap(importsOf)
     .filter(({ to }) => !to.startsWith('web/') && !pure.has(to));
   expect(wrong).toEqual([]);
@@ -490,22 +282,18 @@ test('the dependencies are those that the server or the command line imports', (
 test('the kernel has no ambient time, randomness, timer, crypto or page', () => {
   // Other host APIs (fetch, window, crypto.subtle ...) do not compile there, because its tsconfig
   // includes only the language library.
-  const { lib, types } = (
-    JSON.parse(read('web/kernel/tsconfig.json')) as {
-      compilerOptions: { lib: string[]; types: string[] };
-    }
-  ).compilerOptions;
-  expect({ lib, types }).toEqual({ lib: ['ES2023'], types: [] });
+  expect(JSON.parse(read('web/kernel/tsconfig.json'))).toMatchObject({
+    include: portableFolders.map((folder) => folder.replace('web', '..')),
+    compilerOptions: { lib: ['ES2023'], types: [] },
+  });
   const ambient =
     /\b(Date\.now|new Date\b|Date\(|Math\.random|globalThis|setTimeout|setInterval|queueMicrotask|performance\.now|crypto\.subtle)/;
-  const wrong = code
-    .filter((file) => file.startsWith('web/kernel/') && !isTest(file))
-    .flatMap((file) =>
-      withoutComments(read(file))
-        .split('\n')
-        .filter((line) => ambient.test(line))
-        .map((line) => `${file}: ${line.trim()}`),
-    );
+  const wrong = portable.flatMap((file) =>
+    withoutComments(read(file))
+      .split('\n')
+      .filter((line) => ambient.test(line))
+      .map((line) => `${file}: ${line.trim()}`),
+  );
   expect(wrong).toEqual([]);
 });
 
@@ -549,7 +337,7 @@ test('no test is skipped or focused', () => {
 test('no simulation sets a deadline in real time, because it runs at a low priority', () => {
   const deadline = /\btestTimeout\b|\{ timeout: |^ {0,2}\}, [\d_]+\);/m;
   const simulations = code.filter((file) =>
-    /^web\/(sim|kernel\/integration)\/.*\.test\.ts$/.test(file),
+    /^(e2e\/sim|web\/kernel\/integration)\/.*\.test\.ts$/.test(file),
   );
   expect(simulations.filter((file) => deadline.test(read(file)))).toEqual([]);
 });

@@ -1,12 +1,12 @@
 // Aborts a call to an unresponsive peer. Transfers have a deadline of minutes, and a relayed call
 // to a crashed tab, or any call to a frozen one, would wait for all of it.
-import type { PeerId } from './lib/ids.ts';
-import { failure, type Outcome } from './lib/outcome.ts';
-import { heartbeatTimeoutMs } from './limits.ts';
-import { ledgerContract } from './protocol/contracts/ledger.ts';
-import type { Clock } from './platform.ts';
-import { Timer } from './runtime/timer.ts';
-import type { Bus } from './service.ts';
+import type { PeerId } from '../lib/ids.ts';
+import { failure, type Outcome } from '../lib/outcome.ts';
+import { heartbeatTimeoutMs } from '../protocol/limits.ts';
+import { ledgerContract } from '../protocol/contracts/ledger.ts';
+import type { Clock } from '../platform/ports.ts';
+import { Timer } from '../platform/runtime/timer.ts';
+import type { Bus } from '../platform/service.ts';
 
 const probeEveryMs = 10_000;
 

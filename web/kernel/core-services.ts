@@ -1,17 +1,17 @@
 // The two services that every kernel has, whatever its boot document lists: its own, and its clock.
 import type { Dispatcher } from './dispatcher.ts';
-import { FaultError, unwrap } from './lib/outcome.ts';
-import { userServicesMax } from './limits.ts';
-import type { Clock } from './platform.ts';
-import { contract, operation } from './protocol/contract.ts';
-import { clockContract, clockStepMs } from './protocol/contracts/clock.ts';
+import { FaultError, unwrap } from '../lib/outcome.ts';
+import { userServicesMax } from '../protocol/limits.ts';
+import type { Clock } from '../platform/ports.ts';
+import { contract, operation } from '../protocol/contract.ts';
+import { clockContract, clockStepMs } from '../protocol/contracts/clock.ts';
 import {
   kernelContract,
   type PublicResources,
   type UserListener,
-} from './protocol/contracts/kernel.ts';
-import { empty } from './protocol/schemas.ts';
-import { WithBuffers, type Call, type Service } from './service.ts';
+} from '../protocol/contracts/kernel.ts';
+import { empty } from '../protocol/schemas.ts';
+import { WithBuffers, type Call, type Service } from '../platform/service.ts';
 import type { Registration } from './uri-manager.ts';
 
 export function kernelService(dispatcher: Dispatcher): Service<typeof kernelContract> {

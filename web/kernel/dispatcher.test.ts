@@ -7,13 +7,13 @@ import {
   type RemoteSender,
 } from './dispatcher.ts';
 import { type Caller, SecurityManager } from './security-manager.ts';
-import { groupId, makePeerId, type PeerId } from './lib/ids.ts';
-import { failure, FaultError, success, type Outcome } from './lib/outcome.ts';
-import { contract, operation } from './protocol/contract.ts';
-import type { Message } from './protocol/transport/message.ts';
-import { bufferIndex, empty, natural } from './protocol/schemas.ts';
-import { makeUri } from './protocol/transport/uri.ts';
-import { WithBuffers, type Service } from './service.ts';
+import { groupId, makePeerId, type PeerId } from '../lib/ids.ts';
+import { failure, FaultError, success, type Outcome } from '../lib/outcome.ts';
+import { contract, operation } from '../protocol/contract.ts';
+import type { Message } from '../protocol/transport/message.ts';
+import { bufferIndex, empty, natural } from '../protocol/schemas.ts';
+import { makeUri } from '../protocol/transport/uri.ts';
+import { WithBuffers, type Service } from '../platform/service.ts';
 import { MemoryNetwork } from './testing/memory-transport.ts';
 import { seededRandom } from './testing/seeded-random.ts';
 import { testSigner } from './testing/test-crypto.ts';

@@ -2,24 +2,24 @@
 // network manager. An unknown URI, a refused permission, a missed deadline, overload and a bug in a
 // handler all yield a typed fault.
 import * as v from 'valibot';
-import { hexOf } from './lib/bytes/bytes.ts';
-import type { PeerId } from './lib/ids.ts';
-import { failure, FaultError, success, type Outcome } from './lib/outcome.ts';
-import { parse } from './lib/encoding/fast-validate.ts';
+import { hexOf } from '../lib/bytes/bytes.ts';
+import type { PeerId } from '../lib/ids.ts';
+import { failure, FaultError, success, type Outcome } from '../lib/outcome.ts';
+import { parse } from '../lib/encoding/fast-validate.ts';
 import {
   bufferBytesMax,
   buffersPerMessageMax,
   callTimeoutMs,
   callTimeoutMsMax,
   userValueBytesMax,
-} from './limits.ts';
-import type { Cancel, Platform } from './platform.ts';
-import { accessOfPublication, type Contract, type Operation } from './protocol/contract.ts';
-import type { ListedService, PublicResources } from './protocol/contracts/kernel.ts';
-import type { Answer, Message, Reply, Verb } from './protocol/transport/message.ts';
-import { requestVerbs } from './protocol/transport/request-verbs.ts';
-import { makeUri, parseUri, pathOf } from './protocol/transport/uri.ts';
-import { Scope } from './runtime/scope.ts';
+} from '../protocol/limits.ts';
+import type { Cancel, Platform } from '../platform/ports.ts';
+import { accessOfPublication, type Contract, type Operation } from '../protocol/contract.ts';
+import type { ListedService, PublicResources } from '../protocol/contracts/kernel.ts';
+import type { Answer, Message, Reply, Verb } from '../protocol/transport/message.ts';
+import { requestVerbs } from '../protocol/transport/request-verbs.ts';
+import { makeUri, parseUri, pathOf } from '../protocol/transport/uri.ts';
+import { Scope } from '../platform/runtime/scope.ts';
 import { userSender, type SecurityManager, type Caller } from './security-manager.ts';
 import {
   WithBuffers,
@@ -30,9 +30,9 @@ import {
   type Self,
   type Service,
   type ServiceContext,
-} from './service.ts';
+} from '../platform/service.ts';
 import { UriManager, type PortListener, type Registration } from './uri-manager.ts';
-import { ExpiryClock } from './runtime/expiry-clock.ts';
+import { ExpiryClock } from '../platform/runtime/expiry-clock.ts';
 
 /** The network manager as the dispatcher sees it. */
 export interface RemoteSender {

@@ -1,9 +1,9 @@
 // Lets writes share a transaction: deferrable ones that of the next write, and all those that wait
 // for a slow disk. The disk runs one transaction at a time, and a part needs about seven. Writes
 // stay in order, and none resolves before the disk has it.
-import { success, type Outcome } from './lib/outcome.ts';
-import type { Clock, Storage, WriteOp } from './platform.ts';
-import { Timer } from './runtime/timer.ts';
+import { success, type Outcome } from '../lib/outcome.ts';
+import type { Clock, Storage, WriteOp } from '../platform/ports.ts';
+import { Timer } from '../platform/runtime/timer.ts';
 
 export const deferMsMax = 250;
 /** Behind a transaction of this age, writes are collected instead of queued one by one. */

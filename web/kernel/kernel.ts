@@ -1,22 +1,22 @@
 // One tab's kernel: starts what the boot document lists, in order, and stops it in reverse order.
-import { hexOf } from './lib/bytes/bytes.ts';
-import { groupId, identityId, isHex64, makePeerId, type GroupId } from './lib/ids.ts';
-import { networkIdOf, trackerSaltOf } from './lib/identity/network-key-derivation.ts';
-import { networkNameOf } from './lib/identity/rotatable-key.ts';
-import { failure, success, unwrap, type Outcome } from './lib/outcome.ts';
+import { hexOf } from '../lib/bytes/bytes.ts';
+import { groupId, identityId, isHex64, makePeerId, type GroupId } from '../lib/ids.ts';
+import { networkIdOf, trackerSaltOf } from '../lib/identity/network-key-derivation.ts';
+import { networkNameOf } from '../lib/identity/rotatable-key.ts';
+import { failure, success, unwrap, type Outcome } from '../lib/outcome.ts';
 import { clockService, kernelService } from './core-services.ts';
 import { Dispatcher } from './dispatcher.ts';
-import { serviceStartMsMax, serviceStopMsMax } from './limits.ts';
-import { parseBootDocument, siteVocabulary, type BootPlan } from './boot-loader.ts';
+import { serviceStartMsMax, serviceStopMsMax } from '../protocol/limits.ts';
+import { parseBootDocument, siteVocabulary, type BootPlan } from '../protocol/boot-document.ts';
 import type { Binding } from './network/binding.ts';
 import { msgpackBinding } from './network/binding-msgpack.ts';
 import { soapBinding } from './network/binding-soap.ts';
 import { Introductions } from './network/peer-signaling.ts';
 import { NetworkManager } from './network/network-manager.ts';
 import { networkService } from './network/network-service.ts';
-import type { Cancel, Platform } from './platform.ts';
-import { abuseContract } from './protocol/contracts/abuse.ts';
-import { networkContract } from './protocol/contracts/network.ts';
+import type { Cancel, Platform } from '../platform/ports.ts';
+import { abuseContract } from '../protocol/contracts/abuse.ts';
+import { networkContract } from '../protocol/contracts/network.ts';
 import { SecurityManager } from './security-manager.ts';
 import {
   serviceCatalogue,
@@ -24,7 +24,7 @@ import {
   unlistedServices,
   type ServiceCatalogue,
 } from './service-catalogue.ts';
-import type { Bus, Self, Service } from './service.ts';
+import type { Bus, Self, Service } from '../platform/service.ts';
 import { WriteBehindStorage } from './write-behind.ts';
 
 export interface KernelOptions {

@@ -1,10 +1,10 @@
 // How services follow and set this tab's pace. While nothing is at stake the tab is idle, and its
 // periodic work slows down (rule 15).
-import { idleSlowdown } from './limits.ts';
-import { membershipContract } from './protocol/contracts/membership.ts';
-import type { RequestOf } from './protocol/contract.ts';
-import { Timer } from './runtime/timer.ts';
-import type { Bus, ScopedBus } from './service.ts';
+import { idleSlowdown } from '../protocol/limits.ts';
+import { membershipContract } from '../protocol/contracts/membership.ts';
+import type { RequestOf } from '../protocol/contract.ts';
+import { Timer } from '../platform/runtime/timer.ts';
+import type { Bus, ScopedBus } from '../platform/service.ts';
 
 /** An idle tab's timers are aligned to this, so that they share their wake-ups. */
 const idleGridMs = 2_500;

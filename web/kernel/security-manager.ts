@@ -1,8 +1,8 @@
 // Authorises peers, registrations and inbound messages.
-import { failure, success, type Outcome } from './lib/outcome.ts';
-import type { IdentityId, PeerId } from './lib/ids.ts';
-import type { Operation } from './protocol/contract.ts';
-import { TrafficAllowance } from './lib/traffic-allowance.ts';
+import { failure, success, type Outcome } from '../lib/outcome.ts';
+import type { IdentityId, PeerId } from '../lib/ids.ts';
+import type { Operation } from '../protocol/contract.ts';
+import { TrafficAllowance } from '../lib/traffic-allowance.ts';
 
 /** The sender's name in the header of every request that a user's program makes. */
 export const userSender = 'user';

@@ -1,5 +1,5 @@
 // The services a boot document may name.
-import type { ServiceFactory } from './service.ts';
+import type { ServiceFactory } from '../platform/service.ts';
 import { abuseService } from './services/abuse/service.ts';
 import { appsService } from './services/apps/service.ts';
 import { blocksService } from './services/blocks/service.ts';

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { migrateStorage } from './storage-migration.ts';
-import { unwrap } from './lib/outcome.ts';
-import { memoryStorage } from './memory-storage.ts';
+import { unwrap } from '../lib/outcome.ts';
+import { memoryStorage } from '../platform/memory-storage.ts';
 import { seededRandom } from './testing/seeded-random.ts';
 
 test('migrates in-memory data to a database that opens late, and preserves existing entries', async () => {

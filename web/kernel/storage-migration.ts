@@ -1,8 +1,8 @@
 // Migrates what a tab stored in memory into its database, when the database opens late.
-import { success, type Outcome } from './lib/outcome.ts';
-import type { Storage, WriteOp } from './platform.ts';
+import { success, type Outcome } from '../lib/outcome.ts';
+import type { Storage, WriteOp } from '../platform/ports.ts';
 import { mergedReports, reportsKey } from './services/abuse/report-outbox.ts';
-import { consentKey, limitsKey, pauseKey } from './protocol/donors/choice-keys.ts';
+import { consentKey, limitsKey, pauseKey } from '../protocol/donors/choice-keys.ts';
 import { mergeChosenLimits } from './services/resources/chosen-limits.ts';
 import { mergeReceipts, receiptsKey } from './services/scheduler/donor/receipt-store.ts';
 

@@ -1,9 +1,9 @@
 // The registry of service names: it maps each name to a port, and each port to its listener.
-import { failure, success, type Outcome } from './lib/outcome.ts';
+import { failure, success, type Outcome } from '../lib/outcome.ts';
 import type { Caller, SecurityManager } from './security-manager.ts';
-import type { Message, Reply } from './protocol/transport/message.ts';
-import { serviceNamePattern } from './protocol/transport/uri.ts';
-import { servicesMax } from './limits.ts';
+import type { Message, Reply } from '../protocol/transport/message.ts';
+import { serviceNamePattern } from '../protocol/transport/uri.ts';
+import { servicesMax } from '../protocol/limits.ts';
 
 /** Receives the messages of one port. Never rejects. */
 export type PortListener = (

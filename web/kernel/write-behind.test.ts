@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
 import { deferMsMax, slowWriteMs } from './group-commit.ts';
-import { failure, unwrap } from './lib/outcome.ts';
-import { memoryStorage } from './memory-storage.ts';
-import type { Storage, WriteOp } from './platform.ts';
+import { failure, unwrap } from '../lib/outcome.ts';
+import { memoryStorage } from '../platform/memory-storage.ts';
+import type { Storage, WriteOp } from '../platform/ports.ts';
 import { seededRandom } from './testing/seeded-random.ts';
 import { storageContract } from './testing/storage-contract.ts';
 import { VirtualClock } from './testing/virtual-clock.ts';

@@ -3,9 +3,9 @@
 //
 // Any other write takes the buffer to disk before itself, so a crash loses only the latest writes.
 import { GroupCommit, keyOf } from './group-commit.ts';
-import { success, type Outcome } from './lib/outcome.ts';
-import type { Clock, Storage, Table, WriteOp, WriteOptions } from './platform.ts';
-import { Timer } from './runtime/timer.ts';
+import { success, type Outcome } from '../lib/outcome.ts';
+import type { Clock, Storage, Table, WriteOp, WriteOptions } from '../platform/ports.ts';
+import { Timer } from '../platform/runtime/timer.ts';
 
 export const writeBehindMs = 250;
 /** Beyond this, transient writes wait for the disk like any other. */

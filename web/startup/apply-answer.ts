@@ -2,9 +2,9 @@
 // kernel follows what its user had agreed to in that network before.
 import { valueOf } from '../client/sdk/errors.ts';
 import { inUseLimits } from '../dashboard/settings/in-use-limits.ts';
-import type { InviteAnswer } from '../kernel/lib/identity/invite-link.ts';
-import { resourcesContract, type Limits } from '../kernel/protocol/contracts/resources.ts';
-import type { Bus } from '../kernel/service.ts';
+import type { InviteAnswer } from '../lib/identity/invite-link.ts';
+import { resourcesContract, type Limits } from '../protocol/contracts/resources.ts';
+import type { Bus } from '../platform/service.ts';
 
 /** Declines all that the invitation asks for: computing during use, and on battery. */
 const awayLimits: Partial<Limits> = { coresInUse: 0, whenBusy: 'yield', onBattery: false };

@@ -1,8 +1,8 @@
 // Receives the links of `lull open`. The secret leaves the address at once, and stays in memory.
 import type { ControlRequest, ProfileSource } from '../dashboard/sources/profile-source.ts';
-import { bytesOfHex } from '../kernel/lib/bytes/bytes.ts';
-import { parseControlLink } from '../kernel/lib/identity/control-link.ts';
-import type { Invite, SavedNetwork } from '../kernel/lib/identity/invite-link.ts';
+import { bytesOfHex } from '../lib/bytes/bytes.ts';
+import { parseControlLink } from '../lib/identity/control-link.ts';
+import type { Invite, SavedNetwork } from '../lib/identity/invite-link.ts';
 
 export function controlLinks(
   networkOf: (invite: Invite) => Promise<SavedNetwork>,

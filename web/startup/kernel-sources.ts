@@ -9,9 +9,9 @@ import { resultHealthSource } from '../dashboard/sources/result-health.ts';
 import { networkSource } from '../dashboard/sources/network-source.ts';
 import { trialSource } from '../dashboard/sources/trial-source.ts';
 import { timelineSource } from '../dashboard/sources/timeline-source.ts';
-import { loadHistory } from '../kernel/load-history.ts';
-import type { JobSelection } from '../kernel/protocol/contracts/ledger.ts';
-import type { Bus } from '../kernel/service.ts';
+import { loadHistory } from '../platform/requests/load-history.ts';
+import type { JobSelection } from '../protocol/contracts/ledger.ts';
+import type { Bus } from '../platform/service.ts';
 
 /** `bus` returns that of the current kernel, which changes with a restart. */
 export const kernelSources = (bus: () => Bus) => ({

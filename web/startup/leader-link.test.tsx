@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { lullOf } from '../client/sdk/testing/lull-of.ts';
 import { TestNetwork, tripleIn } from '../client/sdk/testing/test-network.ts';
 import { openPage } from '../dashboard/testing/test-page.ts';
-import { memoryStorage } from '../kernel/memory-storage.ts';
+import { memoryStorage } from '../platform/memory-storage.ts';
 import { seededRandom } from '../kernel/testing/seeded-random.ts';
 import { LeaderLink, serveFollowers, type TabChannel, type TabMessage } from './leader-link.ts';
 

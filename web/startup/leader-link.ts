@@ -1,16 +1,16 @@
 // Makes the tabs of a browser one machine. Only the leader tab computes and stores, so the others
 // send it the requests that concern the machine, and show what it publishes about that.
 import { deferred } from '../client/sdk/lib/deferred.ts';
-import { waitAtMost } from '../kernel/lib/async/wait-at-most.ts';
-import { failure, type Outcome } from '../kernel/lib/outcome.ts';
-import type { Cancel, Clock } from '../kernel/platform.ts';
-import type { Operation, Contract } from '../kernel/protocol/contract.ts';
-import { abuseContract } from '../kernel/protocol/contracts/abuse.ts';
-import { blocksContract } from '../kernel/protocol/contracts/blocks.ts';
-import { executorContract } from '../kernel/protocol/contracts/executor.ts';
-import { resourcesContract } from '../kernel/protocol/contracts/resources.ts';
-import { schedulerContract } from '../kernel/protocol/contracts/scheduler.ts';
-import type { Bus } from '../kernel/service.ts';
+import { waitAtMost } from '../lib/async/wait-at-most.ts';
+import { failure, type Outcome } from '../lib/outcome.ts';
+import type { Cancel, Clock } from '../platform/ports.ts';
+import type { Operation, Contract } from '../protocol/contract.ts';
+import { abuseContract } from '../protocol/contracts/abuse.ts';
+import { blocksContract } from '../protocol/contracts/blocks.ts';
+import { executorContract } from '../protocol/contracts/executor.ts';
+import { resourcesContract } from '../protocol/contracts/resources.ts';
+import { schedulerContract } from '../protocol/contracts/scheduler.ts';
+import type { Bus } from '../platform/service.ts';
 
 const keyOf = ({ service, name }: Operation): string => `${service} ${name}`;
 

@@ -1,10 +1,10 @@
 // Wires the user's display name to the Settings page, and to the kernel, which announces it.
 import { createNameStore, onNameChange } from '../adapters/profile/name-store.ts';
 import type { NameSource } from '../dashboard/shell/deps.ts';
-import type { SavedNetwork } from '../kernel/lib/identity/invite-link.ts';
-import { unwrap } from '../kernel/lib/outcome.ts';
-import { namesContract } from '../kernel/protocol/contracts/names.ts';
-import type { Bus } from '../kernel/service.ts';
+import type { SavedNetwork } from '../lib/identity/invite-link.ts';
+import { unwrap } from '../lib/outcome.ts';
+import { namesContract } from '../protocol/contracts/names.ts';
+import type { Bus } from '../platform/service.ts';
 
 export interface NameSettings extends NameSource {
   /** Announces the name through this kernel from now on. */

@@ -4,11 +4,11 @@ import { OperatorClient } from '../adapters/server/operator-console-client.ts';
 import { identityOfSeed } from '../adapters/profile/web-crypto.ts';
 import type { OpenOperator } from '../dashboard/sources/operator-session.ts';
 import type { ProfileSource } from '../dashboard/sources/profile-source.ts';
-import { bytesOfHex } from '../kernel/lib/bytes/bytes.ts';
-import { isHex64 } from '../kernel/lib/ids.ts';
-import { unwrap } from '../kernel/lib/outcome.ts';
-import { abuseContract } from '../kernel/protocol/contracts/abuse.ts';
-import type { Bus } from '../kernel/service.ts';
+import { bytesOfHex } from '../lib/bytes/bytes.ts';
+import { isHex64 } from '../lib/ids.ts';
+import { unwrap } from '../lib/outcome.ts';
+import { abuseContract } from '../protocol/contracts/abuse.ts';
+import type { Bus } from '../platform/service.ts';
 import type { connect } from '../client/sdk/remote/connect.ts';
 import type { Net } from '../client/api/connection-types.ts';
 

@@ -11,9 +11,9 @@ import { forgetInvite } from '../dashboard/share/invite-memory.ts';
 import { forgetDrafts } from '../dashboard/new-job/draft/storage/forget-drafts.ts';
 import type { PendingInvite, ProfileSource } from '../dashboard/sources/profile-source.ts';
 import { forgetRosterMemory } from '../dashboard/sources/roster-memory.ts';
-import { bytesOfHex, hexOf } from '../kernel/lib/bytes/bytes.ts';
-import { parseControlLink } from '../kernel/lib/identity/control-link.ts';
-import { identityId } from '../kernel/lib/ids.ts';
+import { bytesOfHex, hexOf } from '../lib/bytes/bytes.ts';
+import { parseControlLink } from '../lib/identity/control-link.ts';
+import { identityId } from '../lib/ids.ts';
 import {
   networkKeyBytes,
   networkTitleOf,
@@ -21,11 +21,11 @@ import {
   inviteOptionsOf,
   type InviteAnswer,
   type SavedNetwork,
-} from '../kernel/lib/identity/invite-link.ts';
-import { inviteLink, markedLink, parseLink } from '../kernel/lib/identity/private-link.ts';
-import { publicNetwork } from '../kernel/lib/identity/network-key-derivation.ts';
-import { unwrap, type Outcome } from '../kernel/lib/outcome.ts';
-import type { Random } from '../kernel/platform.ts';
+} from '../lib/identity/invite-link.ts';
+import { inviteLink, markedLink, parseLink } from '../lib/identity/private-link.ts';
+import { publicNetwork } from '../lib/identity/network-key-derivation.ts';
+import { unwrap, type Outcome } from '../lib/outcome.ts';
+import type { Random } from '../platform/ports.ts';
 import { controlLinks } from './control-links.ts';
 
 export interface ProfileSettings extends ProfileSource {

@@ -2,20 +2,20 @@
 // contributions.
 import { onTeamChange, createTeamStore } from '../adapters/profile/team-store.ts';
 import type { TeamInvite, TeamSource, TeamState } from '../dashboard/sources/team-source.ts';
-import { bytesOfHex, hexOf } from '../kernel/lib/bytes/bytes.ts';
-import { networkTitleOf } from '../kernel/lib/identity/invite-link.ts';
-import { unwrap } from '../kernel/lib/outcome.ts';
+import { bytesOfHex, hexOf } from '../lib/bytes/bytes.ts';
+import { networkTitleOf } from '../lib/identity/invite-link.ts';
+import { unwrap } from '../lib/outcome.ts';
 import {
   parseTeam,
   teamFragment,
   teamKeyBytes,
   teamMarkOf,
   type Team,
-} from '../kernel/lib/identity/team-link-and-mark.ts';
-import { usageContract } from '../kernel/protocol/contracts/usage.ts';
-import { schedulerContract } from '../kernel/protocol/contracts/scheduler.ts';
-import type { Random } from '../kernel/platform.ts';
-import type { Bus } from '../kernel/service.ts';
+} from '../lib/identity/team-link-and-mark.ts';
+import { usageContract } from '../protocol/contracts/usage.ts';
+import { schedulerContract } from '../protocol/contracts/scheduler.ts';
+import type { Random } from '../platform/ports.ts';
+import type { Bus } from '../platform/service.ts';
 
 export interface TeamSettings extends TeamSource {
   /** Makes this kernel contribute in the team's name from now on. */

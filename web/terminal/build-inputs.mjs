@@ -21,7 +21,7 @@ const singleFiles = [
 const sourceFolders = ['web', 'worker', 'signaling'];
 const copiedFolders = ['public', 'web/dev/build/licenses'];
 const sourceName = /(?<!\.test)\.(?:tsx?|mjs|css|html|py|svg)$|^tsconfig\.json$/;
-const skippedFolder = /^(?:\..*|node_modules|__pycache__|testing|tests|sim|runners)$/;
+const skippedFolder = /^(?:\..*|node_modules|__pycache__|testing|tests|runners)$/;
 
 /**
  * A SHA-256 of the paths and contents of the build's inputs. They are read only if a size or a

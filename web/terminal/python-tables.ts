@@ -4,7 +4,7 @@ import { version } from '../client/node/version.ts';
 import { jobOptions, schedulingOptions } from '../client/api/job-spec.ts';
 import { tableOptionsEntries } from '../data/text/table/options-schema.ts';
 import * as sizes from '../data/text/table/size-limit.ts';
-import { jobItemsMax } from '../kernel/limits.ts';
+import { jobItemsMax } from '../protocol/limits.ts';
 
 const poolOptions = Object.entries(jobOptions).flatMap(([name, option]) =>
   'inPools' in option ? [] : name,

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { initialLineScan, type LineScanState } from '../../web/kernel/lib/encoding/line-count.ts';
+import { initialLineScan, type LineScanState } from '../../web/lib/encoding/line-count.ts';
 import { countLines } from './count-lines.ts';
 
 const bytesOf = (text: string) => new TextEncoder().encode(text);

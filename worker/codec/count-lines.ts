@@ -1,7 +1,7 @@
 // Counts the lines of a text chunk by chunk, and checks whether donors would split and decode it as
 // intended.
-import { concatBytes } from '../../web/kernel/lib/bytes/bytes.ts';
-import type { LineCount, LineScanState } from '../../web/kernel/lib/encoding/line-count.ts';
+import { concatBytes } from '../../web/lib/bytes/bytes.ts';
+import type { LineCount, LineScanState } from '../../web/lib/encoding/line-count.ts';
 
 const lineFeed = 0x0a;
 const carriageReturn = 0x0d;

@@ -2,9 +2,9 @@
 // browser.
 import fc from 'fast-check';
 import { afterEach, describe, expect, test, vi } from 'vitest';
-import { equalBytes } from '../../web/kernel/lib/bytes/bytes.ts';
-import { encodeScalar } from '../../web/kernel/lib/erasure/scalar-coder.ts';
-import { sliceBytes } from '../../web/kernel/lib/erasure/split-join-slices.ts';
+import { equalBytes } from '../../web/lib/bytes/bytes.ts';
+import { encodeScalar } from '../../web/lib/erasure/scalar-coder.ts';
+import { sliceBytes } from '../../web/lib/erasure/split-join-slices.ts';
 import { seededRandom } from '../../web/kernel/testing/seeded-random.ts';
 import { subsets } from '../../web/kernel/testing/subsets.ts';
 import { ErasureCoder } from './erasure-coder.ts';

@@ -7,10 +7,10 @@ import {
   kernelFor,
   kernelMemoryPages,
   type SimdKernel,
-} from '../../web/kernel/lib/erasure/simd-kernel.ts';
-import { fieldFor } from '../../web/kernel/lib/erasure/galois-field.ts';
-import { productFor, type Product } from '../../web/kernel/lib/erasure/matrix.ts';
-import { multiplyScalar } from '../../web/kernel/lib/erasure/scalar-coder.ts';
+} from '../../web/lib/erasure/simd-kernel.ts';
+import { fieldFor } from '../../web/lib/erasure/galois-field.ts';
+import { productFor, type Product } from '../../web/lib/erasure/matrix.ts';
+import { multiplyScalar } from '../../web/lib/erasure/scalar-coder.ts';
 
 export interface CodingTask {
   readonly k: number;

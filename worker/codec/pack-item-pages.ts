@@ -1,8 +1,8 @@
 // Packs a list of values into pages of items.
-import { pack } from '../../web/kernel/lib/bytes/packed-list.ts';
-import { joinedBytesOf } from '../../web/kernel/lib/jobs/item-pieces.ts';
-import { describeOversize } from '../../web/kernel/lib/jobs/item-size.ts';
-import { encodeWithFiles } from '../../web/kernel/lib/encoding/value-codec.ts';
+import { pack } from '../../web/lib/bytes/packed-list.ts';
+import { joinedBytesOf } from '../../web/protocol/jobs/item-pieces.ts';
+import { describeOversize } from '../../web/protocol/jobs/item-size.ts';
+import { encodeWithFiles } from '../../web/lib/encoding/value-codec.ts';
 
 export type PackedPage =
   | { readonly ok: true; readonly page: Uint8Array<ArrayBuffer>; readonly items: number }

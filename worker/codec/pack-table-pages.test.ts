@@ -4,7 +4,7 @@ import { parse } from 'csv-parse/sync';
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { parseCommandLine } from '../../web/data/values/wasi/command-line-parser.ts';
-import { unpack } from '../../web/kernel/lib/bytes/packed-list.ts';
+import { unpack } from '../../web/lib/bytes/packed-list.ts';
 import { cellsOf, decodeItem, type TableRow } from '../../web/data/values/table-row-codec.ts';
 import { shownInputOf } from '../../web/data/text/csv/input-fields.ts';
 import { resultsCsv } from '../../web/data/text/csv/results-csv.ts';

@@ -1,5 +1,5 @@
 // Packs the rows of a table into pages of items.
-import { pack } from '../../web/kernel/lib/bytes/packed-list.ts';
+import { pack } from '../../web/lib/bytes/packed-list.ts';
 import { encodeRow } from '../../web/data/values/table-row-codec.ts';
 import type { TableOptions } from '../../web/data/text/table/options.ts';
 import { TableError } from '../../web/data/text/table/parse-grid.ts';

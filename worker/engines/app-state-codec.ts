@@ -1,15 +1,15 @@
 // The state of a JavaScript app as a snapshot: an encoded value, by the wider rules for states.
 import { decode, ExtData } from '@msgpack/msgpack';
 import { decodeUnbounded } from '../../web/data/values/decode-value.ts';
-import { inspectValue, type Inspection } from '../../web/kernel/lib/encoding/inspect-value.ts';
-import { unsendableKindOf } from '../../web/kernel/lib/encoding/unsendable-values.ts';
+import { inspectValue, type Inspection } from '../../web/lib/encoding/inspect-value.ts';
+import { unsendableKindOf } from '../../web/lib/encoding/unsendable-values.ts';
 import {
   EncodedValue,
   encodeInspected,
   namedExtension,
-} from '../../web/kernel/lib/encoding/value-codec.ts';
-import { flatten, unflatten, type GraphNode } from '../../web/kernel/lib/encoding/value-graph.ts';
-import { appStateBytesMax } from '../../web/kernel/protocol/app-schemas.ts';
+} from '../../web/lib/encoding/value-codec.ts';
+import { flatten, unflatten, type GraphNode } from '../../web/lib/encoding/value-graph.ts';
+import { appStateBytesMax } from '../../web/protocol/app-schemas.ts';
 
 const extensionHeads = [0xc7, 0xc8, 0xc9];
 const rules = { isState: true, dropsClasses: true };

@@ -1,12 +1,12 @@
 import { beforeAll, expect, test } from 'vitest';
-import { equalBytes } from '../../web/kernel/lib/bytes/bytes.ts';
+import { equalBytes } from '../../web/lib/bytes/bytes.ts';
 import { parseCommandLine } from '../../web/data/values/wasi/command-line-parser.ts';
 import {
   readStoppableMetadata,
   stoppableSection,
 } from '../../web/data/values/wasi/stoppable-format.ts';
-import { encodeValue } from '../../web/kernel/lib/encoding/value-codec.ts';
-import type { Layer } from '../../web/kernel/lib/jobs/syscall-layer-types.ts';
+import { encodeValue } from '../../web/lib/encoding/value-codec.ts';
+import type { Layer } from '../../web/protocol/jobs/syscall-layer-types.ts';
 import { rewrite } from '../rewriter/rewrite.ts';
 import type { MachineProgram } from '../machine/thread-scheduler.ts';
 import { CommandApp } from './command-app.ts';

@@ -4,11 +4,11 @@
 //
 // Threads are scheduled by counting their steps, and each call supplies the clock and random
 // numbers, so replicas are identical byte for byte.
-import { concatBytes } from '../../web/kernel/lib/bytes/bytes.ts';
-import type { Layer } from '../../web/kernel/lib/jobs/syscall-layer-types.ts';
+import { concatBytes } from '../../web/lib/bytes/bytes.ts';
+import type { Layer } from '../../web/protocol/jobs/syscall-layer-types.ts';
 import type { CommandLine } from '../../web/data/values/wasi/command-line-parser.ts';
 import { decodeValue } from '../../web/data/values/decode-value.ts';
-import type { AppItem, ClockAndSeed } from '../../web/kernel/protocol/app-schemas.ts';
+import type { AppItem, ClockAndSeed } from '../../web/protocol/app-schemas.ts';
 import { itemRandom } from '../item/random.ts';
 import {
   contentOf,

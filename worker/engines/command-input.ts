@@ -1,7 +1,7 @@
 // Turns an item into a command line's input: arguments, standard input, and files in the working
 // directory.
-import { equalBytes } from '../../web/kernel/lib/bytes/bytes.ts';
-import { isFile } from '../../web/kernel/lib/encoding/file-values.ts';
+import { equalBytes } from '../../web/lib/bytes/bytes.ts';
+import { isFile } from '../../web/lib/encoding/file-values.ts';
 import {
   columnsIn,
   CommandLineError,

@@ -1,6 +1,6 @@
 // Builds an item's result or error from a finished command line.
-import { errorMessageCharsMax } from '../../web/kernel/protocol/sandbox/frame-messages.ts';
-import { describeOversize, itemBytesMaxOf } from '../../web/kernel/lib/jobs/item-size.ts';
+import { errorMessageCharsMax } from '../../web/protocol/sandbox/frame-messages.ts';
+import { describeOversize, itemBytesMaxOf } from '../../web/protocol/jobs/item-size.ts';
 import type { FileAccess } from '../../web/data/values/wasi/file-access.ts';
 import { fileAccessOf } from '../machine/file-watch.ts';
 import { contentOf, entryAt, type Folder, type MemoryFile } from '../machine/file-system.ts';

@@ -1,12 +1,12 @@
 // The interface between the task runtime and the engines, one for each runtime. The JavaScript
 // engine is part of the sandbox page. The others are separate scripts, which a page fetches when a
 // job needs them.
-import type { Layer } from '../../web/kernel/lib/jobs/syscall-layer-types.ts';
+import type { Layer } from '../../web/protocol/jobs/syscall-layer-types.ts';
 import type {
   ListedFile,
   SaveOptions,
   Semantics,
-} from '../../web/kernel/protocol/sandbox/sandbox-types.ts';
+} from '../../web/protocol/sandbox/sandbox-types.ts';
 import type { PackedFiles } from '../item/packed-files.ts';
 import type { Meter } from '../item/usage-meter.ts';
 import type { EngineSnapshot } from '../machine/snapshot-codec.ts';

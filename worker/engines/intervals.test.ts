@@ -1,7 +1,7 @@
 // Replays the interval between two saved states of a pipeline, as a checker does.
 import { expect, test } from 'vitest';
-import { concatBytes } from '../../web/kernel/lib/bytes/bytes.ts';
-import { sliceMs } from '../../web/kernel/protocol/sandbox/frame-messages.ts';
+import { concatBytes } from '../../web/lib/bytes/bytes.ts';
+import { sliceMs } from '../../web/protocol/sandbox/frame-messages.ts';
 import { rewrite } from '../rewriter/rewrite.ts';
 import { compiled } from '../machine/testing/programs.ts';
 import engine from './wasi.ts';

@@ -1,7 +1,7 @@
 // Drives one item's machine. The machine is synchronous, so between time slices this handles the
 // page's messages and fetches shared files.
-import { sliceMs } from '../../web/kernel/protocol/sandbox/frame-messages.ts';
-import type { SaveOptions } from '../../web/kernel/protocol/sandbox/sandbox-types.ts';
+import { sliceMs } from '../../web/protocol/sandbox/frame-messages.ts';
+import type { SaveOptions } from '../../web/protocol/sandbox/sandbox-types.ts';
 import { ItemClock, type ClockState } from '../item/clock.ts';
 import { itemRandom, type RandomState, type ItemRandom } from '../item/random.ts';
 import { canonicalBytes } from '../machine/canonical-state-bytes.ts';

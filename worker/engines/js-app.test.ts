@@ -1,6 +1,6 @@
 import { afterEach, expect, onTestFinished, test, vi } from 'vitest';
-import { encodeValue } from '../../web/kernel/lib/encoding/value-codec.ts';
-import { unsaveableStateError } from '../../web/kernel/protocol/app-schemas.ts';
+import { encodeValue } from '../../web/lib/encoding/value-codec.ts';
+import { unsaveableStateError } from '../../web/protocol/app-schemas.ts';
 import { inspectState } from './app-state-codec.ts';
 import { instrumentScopes } from './instrument-scopes.ts';
 import { appOf, type AppModule } from './js-app.ts';

@@ -1,14 +1,14 @@
 // Runs a JavaScript app: a module with `onCall(call, state, task)`, whose state persists between
 // calls.
 import { decodeValue } from '../../web/data/values/decode-value.ts';
-import type { Inspection } from '../../web/kernel/lib/encoding/inspect-value.ts';
+import type { Inspection } from '../../web/lib/encoding/inspect-value.ts';
 import {
   unsaveableStateError,
   variableNameCharsMax,
   type AppItem,
   type ClockAndSeed,
   type Variables,
-} from '../../web/kernel/protocol/app-schemas.ts';
+} from '../../web/protocol/app-schemas.ts';
 import { LoadError } from '../item/describe-error.ts';
 import { itemRandom } from '../item/random.ts';
 import { seedGlobals } from '../item/seeded-globals.ts';

@@ -1,7 +1,7 @@
 // A user's own layers, around a whole program.
 import { beforeAll, expect, test } from 'vitest';
-import { concatBytes } from '../../web/kernel/lib/bytes/bytes.ts';
-import type { Layer } from '../../web/kernel/lib/jobs/syscall-layer-types.ts';
+import { concatBytes } from '../../web/lib/bytes/bytes.ts';
+import type { Layer } from '../../web/protocol/jobs/syscall-layer-types.ts';
 import { rewrite } from '../rewriter/rewrite.ts';
 import { compiled } from '../machine/testing/programs.ts';
 import type { EngineContext } from './engine.ts';

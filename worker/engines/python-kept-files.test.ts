@@ -7,8 +7,8 @@ import {
   writtenFilesOf,
 } from '../../web/data/values/python/calls.ts';
 import { decodeValue } from '../../web/data/values/decode-value.ts';
-import { encodeValue } from '../../web/kernel/lib/encoding/value-codec.ts';
-import { returnedBytesOf } from '../../web/kernel/lib/verification/without-reports.ts';
+import { encodeValue } from '../../web/lib/encoding/value-codec.ts';
+import { returnedBytesOf } from '../../web/protocol/verification/without-reports.ts';
 import { EngineInNode, unpacked } from './testing/node-worker.ts';
 
 const code = `

@@ -5,7 +5,7 @@ import { afterAll, beforeAll, expect, test } from 'vitest';
 import { compiledWheelName, fakeWheel } from '../../web/client/sdk/testing/fake-wheel.ts';
 import { fastExtension } from '../../web/client/sdk/testing/side-modules.ts';
 import { pythonAssets } from '../../web/dev/build/python-assets.ts';
-import { spentInterpreter } from '../../web/kernel/lib/jobs/interpreter-crash.ts';
+import { spentInterpreter } from '../../web/protocol/jobs/interpreter-crash.ts';
 import { EngineInNode, unpacked, type TestEngineJob } from './testing/node-worker.ts';
 
 let assets: TestEngineJob['assets'];

@@ -1,11 +1,11 @@
 // What manifest version 3 changes in the Python engine. Functions and values sent by lull.py are
 // tested in web/python.
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { pack, unpack } from '../../web/kernel/lib/bytes/packed-list.ts';
+import { pack, unpack } from '../../web/lib/bytes/packed-list.ts';
 import { parseJsonForPython } from '../../web/data/text/json/python-json.ts';
-import { roundValues } from '../../web/kernel/lib/verification/rounded-values.ts';
+import { roundValues } from '../../web/protocol/verification/rounded-values.ts';
 import { encodeRow } from '../../web/data/values/table-row-codec.ts';
-import { encodeValue } from '../../web/kernel/lib/encoding/value-codec.ts';
+import { encodeValue } from '../../web/lib/encoding/value-codec.ts';
 import { decodeForPython, decodeValue } from '../../web/data/values/decode-value.ts';
 import { pythonAssets } from '../../web/dev/build/python-assets.ts';
 import { EngineInNode, unpacked, type TestEngineJob } from './testing/node-worker.ts';

@@ -1,11 +1,11 @@
 // Runs the engine's script in a Node Worker, with the same Pyodide, snapshot and shims as in a
 // browser.
-import { makeFile } from '../../web/kernel/lib/encoding/file-values.ts';
+import { makeFile } from '../../web/lib/encoding/file-values.ts';
 import fc from 'fast-check';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
 import { pythonAssets } from '../../web/dev/build/python-assets.ts';
 import { compiledWheel, fakeWheel } from '../../web/client/sdk/testing/fake-wheel.ts';
-import { readFiles } from '../../web/kernel/lib/encoding/file-values.ts';
+import { readFiles } from '../../web/lib/encoding/file-values.ts';
 import { ticksPerCall } from './python/reenter-eval-loop.ts';
 import { EngineInNode, unpacked, type TestEngineJob } from './testing/node-worker.ts';
 import { packOf } from './testing/packed-job.ts';

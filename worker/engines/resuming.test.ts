@@ -1,9 +1,9 @@
 // Edge cases of resuming from a saved state: a program either resumes or is refused with the
 // reason.
 import { beforeAll, expect, test } from 'vitest';
-import { concatBytes } from '../../web/kernel/lib/bytes/bytes.ts';
+import { concatBytes } from '../../web/lib/bytes/bytes.ts';
 import { stoppableVersion } from '../../web/data/values/wasi/stoppable-format.ts';
-import { encodeValue } from '../../web/kernel/lib/encoding/value-codec.ts';
+import { encodeValue } from '../../web/lib/encoding/value-codec.ts';
 import { rewrite } from '../rewriter/rewrite.ts';
 import { compiled } from '../machine/testing/programs.ts';
 import { cappedModule, pagesOf } from '../sandbox/wasm-memory-limit.ts';

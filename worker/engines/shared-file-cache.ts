@@ -1,6 +1,6 @@
 // Caches the chunks of the job's shared files that programs have read.
-import { concatBytes } from '../../web/kernel/lib/bytes/bytes.ts';
-import type { ListedFile } from '../../web/kernel/protocol/sandbox/sandbox-types.ts';
+import { concatBytes } from '../../web/lib/bytes/bytes.ts';
+import type { ListedFile } from '../../web/protocol/sandbox/sandbox-types.ts';
 import type { LowerLayer } from '../machine/overlay-entries.ts';
 import type { PackedFile, PackedFiles } from '../item/packed-files.ts';
 import type { EngineContext } from './engine.ts';

@@ -1,6 +1,6 @@
 // Collects a program's standard error: logs it line by line, and retains the tail for a failed
 // item's message.
-import { logCharsMax } from '../../web/kernel/protocol/sandbox/frame-messages.ts';
+import { logCharsMax } from '../../web/protocol/sandbox/frame-messages.ts';
 
 const tailCharsMax = 4_000;
 

@@ -3,9 +3,9 @@
 // ones only there.
 import { createHash } from 'node:crypto';
 import { expect, test } from 'vitest';
-import { totalLength } from '../../web/kernel/lib/bytes/buffer-list.ts';
-import { concatBytes } from '../../web/kernel/lib/bytes/bytes.ts';
-import { encodeValue } from '../../web/kernel/lib/encoding/value-codec.ts';
+import { totalLength } from '../../web/lib/bytes/buffer-list.ts';
+import { concatBytes } from '../../web/lib/bytes/bytes.ts';
+import { encodeValue } from '../../web/lib/encoding/value-codec.ts';
 import { rewrite } from '../rewriter/rewrite.ts';
 import { itemRandom } from '../item/random.ts';
 import { assemble } from '../machine/testing/wat.ts';

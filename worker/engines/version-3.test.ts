@@ -1,6 +1,6 @@
 // Streams, devices and clocks as whole programs see them.
 import { beforeAll, expect, test } from 'vitest';
-import { concatBytes } from '../../web/kernel/lib/bytes/bytes.ts';
+import { concatBytes } from '../../web/lib/bytes/bytes.ts';
 import { rewrite } from '../rewriter/rewrite.ts';
 import { pythonBytes } from '../machine/testing/programs.ts';
 import { assemble } from '../machine/testing/wat.ts';

@@ -1,6 +1,6 @@
 // What a command's result says about its files, from manifest version 5 on.
 import { beforeAll, expect, test } from 'vitest';
-import { concatBytes } from '../../web/kernel/lib/bytes/bytes.ts';
+import { concatBytes } from '../../web/lib/bytes/bytes.ts';
 import { makeMachine } from '../machine/machine-state.ts';
 import { restoreSnapshot, Snapshots } from '../machine/snapshot-codec.ts';
 import { compiled, pythonBytes } from '../machine/testing/programs.ts';

@@ -1,7 +1,7 @@
 // Compiled programs on packed files.
 import { beforeAll, expect, test } from 'vitest';
-import { concatBytes } from '../../web/kernel/lib/bytes/bytes.ts';
-import { packBlockBytes } from '../../web/kernel/limits.ts';
+import { concatBytes } from '../../web/lib/bytes/bytes.ts';
+import { packBlockBytes } from '../../web/protocol/limits.ts';
 import { rewrite } from '../rewriter/rewrite.ts';
 import { pythonBytes } from '../machine/testing/programs.ts';
 import type { EngineContext } from './engine.ts';

@@ -3,7 +3,7 @@ import { compiledProgram } from '../../web/dev/build/sample-programs-plugin.ts';
 import { runInNodeWasi } from '../machine/testing/node-run.ts';
 import { pythonBytes } from '../machine/testing/programs.ts';
 import { cappedModule, pagesOf } from '../sandbox/wasm-memory-limit.ts';
-import type { Layer } from '../../web/kernel/lib/jobs/syscall-layer-types.ts';
+import type { Layer } from '../../web/protocol/jobs/syscall-layer-types.ts';
 import type { Program, EngineContext } from './engine.ts';
 import engine, { type CommandResult } from './wasi.ts';
 

@@ -1,7 +1,7 @@
 // The WASI engine. Runs a command line of WASI preview 1 programs once per item, with fresh
 // processes and files. If all programs are stoppable (worker/rewriter), they run concurrently and
 // an item can migrate at any instant. Otherwise they run in sequence, which they cannot observe.
-import { equalBytes } from '../../web/kernel/lib/bytes/bytes.ts';
+import { equalBytes } from '../../web/lib/bytes/bytes.ts';
 import { commandError } from '../../web/data/values/wasi/command-line-check.ts';
 import {
   parseCommandLine,
@@ -12,8 +12,8 @@ import {
   stoppableSection,
   stoppableVersion,
 } from '../../web/data/values/wasi/stoppable-format.ts';
-import type { Layer } from '../../web/kernel/lib/jobs/syscall-layer-types.ts';
-import type { SaveOptions } from '../../web/kernel/protocol/sandbox/sandbox-types.ts';
+import type { Layer } from '../../web/protocol/jobs/syscall-layer-types.ts';
+import type { SaveOptions } from '../../web/protocol/sandbox/sandbox-types.ts';
 import { decodeItem } from '../../web/data/values/table-row-codec.ts';
 import { decodeValue } from '../../web/data/values/decode-value.ts';
 import {

@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
-import { encodeValue } from '../../web/kernel/lib/encoding/value-codec.ts';
+import { encodeValue } from '../../web/lib/encoding/value-codec.ts';
 import { decodeValue } from '../../web/data/values/decode-value.ts';
 import { ItemClock, type ClockOptions, type ClockState } from './clock.ts';
 

@@ -6,8 +6,8 @@ import {
   errorMessageCharsMax,
   errorNameCharsMax,
   errorStackCharsMax,
-} from '../../web/kernel/protocol/sandbox/frame-messages.ts';
-import type { SandboxError } from '../../web/kernel/protocol/sandbox/sandbox-types.ts';
+} from '../../web/protocol/sandbox/frame-messages.ts';
+import type { SandboxError } from '../../web/protocol/sandbox/sandbox-types.ts';
 
 export class LoadError extends Error {
   override readonly name = 'LoadError';

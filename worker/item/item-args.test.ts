@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { decodeValue } from '../../web/data/values/decode-value.ts';
-import { encodeValue, encodeWithFiles } from '../../web/kernel/lib/encoding/value-codec.ts';
+import { encodeValue, encodeWithFiles } from '../../web/lib/encoding/value-codec.ts';
 import { JobArgs } from './item-args.ts';
 
 const original = () => ({

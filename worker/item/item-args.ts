@@ -1,10 +1,10 @@
 // Gives each item its own copy of the job's `args`, so that its answer does not depend on the items
 // that ran before it in the same Worker.
-import { isObject } from '../../web/kernel/lib/encoding/containers.ts';
-import { fileBytes, isFile, makeFile } from '../../web/kernel/lib/encoding/file-values.ts';
-import { inspectValue } from '../../web/kernel/lib/encoding/inspect-value.ts';
-import { copyOfBytes, isBytes } from '../../web/kernel/lib/encoding/overlapping-views.ts';
-import { flatten, unflatten } from '../../web/kernel/lib/encoding/value-graph.ts';
+import { isObject } from '../../web/lib/encoding/containers.ts';
+import { fileBytes, isFile, makeFile } from '../../web/lib/encoding/file-values.ts';
+import { inspectValue } from '../../web/lib/encoding/inspect-value.ts';
+import { copyOfBytes, isBytes } from '../../web/lib/encoding/overlapping-views.ts';
+import { flatten, unflatten } from '../../web/lib/encoding/value-graph.ts';
 
 type Copier = () => unknown;
 

@@ -1,9 +1,9 @@
 // Decodes an item's input and encodes its result.
-import { encodeValue } from '../../web/kernel/lib/encoding/value-codec.ts';
-import { segmentBytesMax } from '../../web/kernel/limits.ts';
-import { describeOversize } from '../../web/kernel/lib/jobs/item-size.ts';
+import { encodeValue } from '../../web/lib/encoding/value-codec.ts';
+import { segmentBytesMax } from '../../web/protocol/limits.ts';
+import { describeOversize } from '../../web/protocol/jobs/item-size.ts';
 import { decodeValue } from '../../web/data/values/decode-value.ts';
-import type { SandboxSpan } from '../../web/kernel/protocol/sandbox/sandbox-types.ts';
+import type { SandboxSpan } from '../../web/protocol/sandbox/sandbox-types.ts';
 import { describeThrown, ResultError } from './describe-error.ts';
 
 // Captured before untrusted code can replace it.

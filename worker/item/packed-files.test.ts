@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { packBlockBytes, sharedFilesMax } from '../../web/kernel/limits.ts';
+import { packBlockBytes, sharedFilesMax } from '../../web/protocol/limits.ts';
 import { packedContext, packOf } from '../engines/testing/packed-job.ts';
 import { PackedFiles } from './packed-files.ts';
 import { SharedFiles } from '../sandbox/shared-file-reader.ts';

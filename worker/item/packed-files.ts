@@ -1,11 +1,11 @@
 // A job's packed files: their names, and a cache of the blocks that were fetched. To the page a
 // pack is one shared file, so the listing is parsed only here, inside the sandbox.
-import { concatBytes } from '../../web/kernel/lib/bytes/bytes.ts';
-import { singleFlight } from '../../web/kernel/lib/async/single-flight.ts';
-import { packBlockBytes } from '../../web/kernel/limits.ts';
-import { pendingRequestsMax } from '../../web/kernel/protocol/sandbox/frame-messages.ts';
-import { forEachConcurrently } from '../../web/kernel/lib/async/for-each-concurrently.ts';
-import type { ListedFile } from '../../web/kernel/protocol/sandbox/sandbox-types.ts';
+import { concatBytes } from '../../web/lib/bytes/bytes.ts';
+import { singleFlight } from '../../web/lib/async/single-flight.ts';
+import { packBlockBytes } from '../../web/protocol/limits.ts';
+import { pendingRequestsMax } from '../../web/protocol/sandbox/frame-messages.ts';
+import { forEachConcurrently } from '../../web/lib/async/for-each-concurrently.ts';
+import type { ListedFile } from '../../web/protocol/sandbox/sandbox-types.ts';
 import {
   foldersOf,
   listingBytesMax,

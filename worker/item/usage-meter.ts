@@ -1,6 +1,6 @@
 // Measures the resources that items use between two batches of results.
-import { FileUses, type MeteredUsage } from '../../web/kernel/lib/usage/sandbox-metering.ts';
-import type { ResourceUsage } from '../../web/kernel/lib/usage/resource-usage.ts';
+import { FileUses, type MeteredUsage } from '../../web/protocol/usage/sandbox-metering.ts';
+import type { ResourceUsage } from '../../web/protocol/usage/resource-usage.ts';
 
 export class Meter {
   readonly files = new FileUses();

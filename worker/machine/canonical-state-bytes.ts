@@ -1,6 +1,6 @@
 // Serialises a machine for comparison: equal states have equal bytes, however often each was saved
 // and restored.
-import { concatBytes } from '../../web/kernel/lib/bytes/bytes.ts';
+import { concatBytes } from '../../web/lib/bytes/bytes.ts';
 import type { Machine } from './machine-state.ts';
 import { Snapshots } from './snapshot-codec.ts';
 

@@ -1,6 +1,6 @@
 // A machine's in-memory file system, as plain data.
 import { errors, Stopped, type FileTimes } from './syscall-types.ts';
-import { memoryPerItemSize } from '../../web/kernel/limits.ts';
+import { memoryPerItemSize } from '../../web/protocol/limits.ts';
 
 /** Absent until they change, and always before manifest version 3. */
 interface Metadata {

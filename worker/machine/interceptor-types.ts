@@ -1,5 +1,5 @@
 // The interface of a user's layer module.
-import type { LayerOptions } from '../../web/kernel/lib/jobs/syscall-layer-types.ts';
+import type { LayerOptions } from '../../web/protocol/jobs/syscall-layer-types.ts';
 import type { errors, SyscallResult, Syscall, Operation } from './syscall-types.ts';
 
 export type Next = (call: Syscall) => SyscallResult<Operation>;

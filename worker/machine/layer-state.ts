@@ -1,5 +1,5 @@
 // The state of the system call layers, which is saved with the machine's.
-import { encodePlain } from '../../web/kernel/lib/encoding/value-codec.ts';
+import { encodePlain } from '../../web/lib/encoding/value-codec.ts';
 import { decodeValue } from '../../web/data/values/decode-value.ts';
 
 export interface FileUsage {

@@ -1,6 +1,6 @@
 // The complete state of a machine as plain data: files, processes and threads. Only the processes'
 // memories are held separately. Between time slices it can be saved, and resumed on another donor.
-import type { Layer } from '../../web/kernel/lib/jobs/syscall-layer-types.ts';
+import type { Layer } from '../../web/protocol/jobs/syscall-layer-types.ts';
 import { emptyLayerState, type LayerState } from './layer-state.ts';
 import type { Interceptors } from './interceptor-types.ts';
 import {

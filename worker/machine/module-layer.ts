@@ -1,8 +1,8 @@
 // Runs a user's module as a layer. Each call is a transaction on the layer's state, which is kept
 // encoded in the machine: so checkpoints include it, and a call that blocks, and is therefore made
 // again, leaves no trace.
-import type { Layer } from '../../web/kernel/lib/jobs/syscall-layer-types.ts';
-import { encodeValue } from '../../web/kernel/lib/encoding/value-codec.ts';
+import type { Layer } from '../../web/protocol/jobs/syscall-layer-types.ts';
+import { encodeValue } from '../../web/lib/encoding/value-codec.ts';
 import { decodeValue } from '../../web/data/values/decode-value.ts';
 import {
   errors,

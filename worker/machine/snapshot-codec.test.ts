@@ -1,11 +1,8 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { mergeSnapshots } from '../../web/kernel/protocol/checkpoints/merge-snapshots.ts';
-import {
-  encodeHead,
-  snapshotVersion,
-} from '../../web/kernel/protocol/checkpoints/snapshot-format.ts';
-import { concatBytes } from '../../web/kernel/lib/bytes/bytes.ts';
+import { mergeSnapshots } from '../../web/protocol/checkpoints/merge-snapshots.ts';
+import { encodeHead, snapshotVersion } from '../../web/protocol/checkpoints/snapshot-format.ts';
+import { concatBytes } from '../../web/lib/bytes/bytes.ts';
 import { canonicalBytes } from './canonical-state-bytes.ts';
 import { addEntry, makeMachine, newFile } from './machine-state.ts';
 import {

@@ -10,7 +10,7 @@ import {
   splitSnapshot,
   type SnapshotHead,
   type SpaceChange,
-} from '../../web/kernel/protocol/checkpoints/snapshot-format.ts';
+} from '../../web/protocol/checkpoints/snapshot-format.ts';
 import type { Entry, Folder, MemoryFile, Pipe } from './file-system.ts';
 import type { Machine, OpenFile, Process } from './machine-state.ts';
 import { OverlayEntries, type LowerLayer, type OverlayState } from './overlay-entries.ts';

@@ -1,7 +1,7 @@
 // Programs that are stopped anywhere, saved, and resumed in a fresh machine end as if they had
 // never been stopped.
 import { beforeAll, expect, test } from 'vitest';
-import { concatBytes, equalBytes } from '../../web/kernel/lib/bytes/bytes.ts';
+import { concatBytes, equalBytes } from '../../web/lib/bytes/bytes.ts';
 import { parseCommandLine } from '../../web/data/values/wasi/command-line-parser.ts';
 import {
   readStoppableMetadata,

@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import type { Layer } from '../../web/kernel/lib/jobs/syscall-layer-types.ts';
+import type { Layer } from '../../web/protocol/jobs/syscall-layer-types.ts';
 import { parseCommandLine } from '../../web/data/values/wasi/command-line-parser.ts';
 import { machineFor } from '../engines/build-command-machine.ts';
 import { commandInputOf } from '../engines/command-input.ts';

@@ -1,6 +1,6 @@
 // System call layers. Each sees a call before those below it, and may change or refuse it. Their
 // state is part of the machine's.
-import type { Layer } from '../../web/kernel/lib/jobs/syscall-layer-types.ts';
+import type { Layer } from '../../web/protocol/jobs/syscall-layer-types.ts';
 import {
   errors,
   isErrnoOrBlocked,

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { decodeValue } from '../../web/data/values/decode-value.ts';
-import { encodeValue } from '../../web/kernel/lib/encoding/value-codec.ts';
+import { encodeValue } from '../../web/lib/encoding/value-codec.ts';
 import { seededRandom } from '../../web/kernel/testing/seeded-random.ts';
 import { portableMath, powerName, providePortableMath } from './portable-math.ts';
 import { replacePowers } from './replace-powers.ts';

@@ -1,6 +1,6 @@
 // An invalid operation gives a NaN with a sign on x86, and without one on ARM. Firefox drops the
 // sign of some, and Chromium keeps it. So results lose it before they are compared.
-import { viewOf, visitNumbers } from '../../web/kernel/lib/verification/visit-numbers.ts';
+import { viewOf, visitNumbers } from '../../web/protocol/verification/visit-numbers.ts';
 
 /** The high word of that NaN, by the size of a float. Any other NaN may carry data, and stays. */
 const signedNaN = { 4: 0xffc00000, 8: 0xfff80000 } as const;

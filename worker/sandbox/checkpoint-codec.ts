@@ -1,6 +1,6 @@
 // Encodes a `task.checkpoint`: the code's own state, plus the item's clock and random generators,
 // so that a resumed item gives the same result.
-import { encodePlain } from '../../web/kernel/lib/encoding/value-codec.ts';
+import { encodePlain } from '../../web/lib/encoding/value-codec.ts';
 import { decodeValue } from '../../web/data/values/decode-value.ts';
 import type { RandomState } from '../item/random.ts';
 

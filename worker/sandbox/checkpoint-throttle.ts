@@ -1,6 +1,6 @@
 // Throttles checkpoints on their way to the page: one in flight at a time, at a limited byte rate.
 // A queued checkpoint is replaced by the next, and the Worker does not wait for it.
-import type { WorkerRequest } from '../../web/kernel/protocol/sandbox/frame-messages.ts';
+import type { WorkerRequest } from '../../web/protocol/sandbox/frame-messages.ts';
 
 export type CheckpointRequest = Extract<WorkerRequest, { t: 'keep' }>;
 

@@ -3,7 +3,7 @@ import {
   codeCacheBytesMax,
   entryCostOf,
   type CodeCacheUpdate,
-} from '../../web/kernel/protocol/sandbox/code-cache.ts';
+} from '../../web/protocol/sandbox/code-cache.ts';
 
 export class CodeCacheWriter {
   readonly #added: Uint8Array<ArrayBuffer>[] = [];

@@ -1,5 +1,5 @@
 import { expect, test, vi } from 'vitest';
-import { spentByUncaught } from '../../web/kernel/lib/jobs/interpreter-crash.ts';
+import { spentByUncaught } from '../../web/protocol/jobs/interpreter-crash.ts';
 import { ExitOnUncaught } from './exit-on-uncaught.ts';
 
 const error = new RangeError('no such row');

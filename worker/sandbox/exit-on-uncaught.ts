@@ -1,7 +1,7 @@
 // Node exits on an uncaught error. A browser only logs it, so an item would go on without that
 // callback's work. This gives a job Node's rule: the error ends the use of its sandbox.
 import type { UncaughtListeners, UncaughtOrigin } from '../../web/data/values/uncaught-errors.ts';
-import { spentByUncaught } from '../../web/kernel/lib/jobs/interpreter-crash.ts';
+import { spentByUncaught } from '../../web/protocol/jobs/interpreter-crash.ts';
 import { describeThrown } from '../item/describe-error.ts';
 
 export class ExitOnUncaught {

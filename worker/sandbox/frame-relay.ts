@@ -17,15 +17,15 @@ import {
   type FrameToWorker,
   type HostToFrame,
   type StillMessage,
-} from '../../web/kernel/protocol/sandbox/frame-messages.ts';
-import { isIsolated } from '../../web/kernel/lib/jobs/runtimes.ts';
+} from '../../web/protocol/sandbox/frame-messages.ts';
+import { isIsolated } from '../../web/protocol/jobs/runtimes.ts';
 import {
   isCodeCacheEntry,
   isNewerCodeRequest,
   newerCodeRequest,
-} from '../../web/kernel/protocol/sandbox/code-cache.ts';
-import { memoryReportsMax } from '../../web/kernel/protocol/sandbox/memory-use.ts';
-import type { SandboxEvent, SandboxJob } from '../../web/kernel/protocol/sandbox/sandbox-types.ts';
+} from '../../web/protocol/sandbox/code-cache.ts';
+import { memoryReportsMax } from '../../web/protocol/sandbox/memory-use.ts';
+import type { SandboxEvent, SandboxJob } from '../../web/protocol/sandbox/sandbox-types.ts';
 import { CheckpointThrottle } from './checkpoint-throttle.ts';
 import { CodeCacheWriter } from './code-cache-writer.ts';
 import { TicketIssuer } from './memory-tickets.ts';

@@ -1,5 +1,5 @@
 // Removes what insert-polls.ts has added from function texts and errors.
-import type { SandboxError } from '../../web/kernel/protocol/sandbox/sandbox-types.ts';
+import type { SandboxError } from '../../web/protocol/sandbox/sandbox-types.ts';
 import { insertedTexts } from './insert-polls.ts';
 
 const { apply } = Reflect;

@@ -1,13 +1,9 @@
 // Replacements for Blob and File inside the sandbox. Native Blobs store their bytes outside the
 // Worker, where they are not accounted for. These store them in the Worker, and are freed with it.
 // They have no streams and no object URLs.
-import {
-  fileBytes,
-  cacheFileBytes,
-  type FileLike,
-} from '../../web/kernel/lib/encoding/file-values.ts';
-import { bytesIn } from '../../web/kernel/lib/bytes/buffer-views.ts';
-import { concatBytes } from '../../web/kernel/lib/bytes/bytes.ts';
+import { fileBytes, cacheFileBytes, type FileLike } from '../../web/lib/encoding/file-values.ts';
+import { bytesIn } from '../../web/lib/bytes/buffer-views.ts';
+import { concatBytes } from '../../web/lib/bytes/bytes.ts';
 
 const [encoder, decoder] = [new TextEncoder(), new TextDecoder()];
 

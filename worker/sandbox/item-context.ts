@@ -1,5 +1,5 @@
 // The second argument of an item's function, which the manual calls the task.
-import { checkpointBytesMaxOf } from '../../web/kernel/protocol/sandbox/frame-messages.ts';
+import { checkpointBytesMaxOf } from '../../web/protocol/sandbox/frame-messages.ts';
 import { encodeResult } from '../item/item-value-codec.ts';
 import { itemRandom, type ItemRandom } from '../item/random.ts';
 import {

@@ -1,16 +1,16 @@
 // Has a job's engine load its code in the sandbox's Worker.
-import { hexOf } from '../../web/kernel/lib/bytes/bytes.ts';
+import { hexOf } from '../../web/lib/bytes/bytes.ts';
 import type { pinLocaleAndTimeZone } from '../../web/data/values/pin-locale.ts';
-import type { FileLike } from '../../web/kernel/lib/encoding/file-values.ts';
-import { encodePlain, encodeValue } from '../../web/kernel/lib/encoding/value-codec.ts';
+import type { FileLike } from '../../web/lib/encoding/file-values.ts';
+import { encodePlain, encodeValue } from '../../web/lib/encoding/value-codec.ts';
 import { decodeValue } from '../../web/data/values/decode-value.ts';
-import { wasmMiBDefault } from '../../web/kernel/limits.ts';
+import { wasmMiBDefault } from '../../web/protocol/limits.ts';
 import type {
   EngineFiles,
   FrameToWorker,
   ImportableEngine,
-} from '../../web/kernel/protocol/sandbox/frame-messages.ts';
-import type { SandboxError, SandboxJob } from '../../web/kernel/protocol/sandbox/sandbox-types.ts';
+} from '../../web/protocol/sandbox/frame-messages.ts';
+import type { SandboxError, SandboxJob } from '../../web/protocol/sandbox/sandbox-types.ts';
 import type { CodeCache, Engine, Program, EngineContext } from '../engines/engine.ts';
 import { instrumentScopes } from '../engines/instrument-scopes.ts';
 import { js } from '../engines/js.ts';

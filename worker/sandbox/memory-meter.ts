@@ -1,11 +1,8 @@
 // Adds up a Worker's allocations, and reports when their peak has grown by a step. Finalizers say
 // what was collected, but only between tasks: until the code yields, the sum is an upper bound.
-import { memoryMiBMax } from '../../web/kernel/limits.ts';
-import { flushEveryMs } from '../../web/kernel/protocol/sandbox/frame-messages.ts';
-import {
-  unreportedBytesMax,
-  type MemoryUse,
-} from '../../web/kernel/protocol/sandbox/memory-use.ts';
+import { memoryMiBMax } from '../../web/protocol/limits.ts';
+import { flushEveryMs } from '../../web/protocol/sandbox/frame-messages.ts';
+import { unreportedBytesMax, type MemoryUse } from '../../web/protocol/sandbox/memory-use.ts';
 import type { StartTimer } from './pausable-timers.ts';
 
 const { max } = Math;

@@ -1,7 +1,7 @@
 // Blocks a Worker until its relay lets it go on. Code allocates synchronously, so it cannot await a
 // message, and shared memory needs cross-origin isolation. But a Worker can poll whether a blob URL
 // still loads: it waits on such a ticket until the relay revokes it.
-import type { TicketsMessage } from '../../web/kernel/protocol/sandbox/frame-messages.ts';
+import type { TicketsMessage } from '../../web/protocol/sandbox/frame-messages.ts';
 
 /** Enough to grow to 4 GiB in small steps without ever yielding to receive more. */
 const ticketsAhead = 30;

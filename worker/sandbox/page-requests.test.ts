@@ -3,8 +3,8 @@ import {
   readBytesMax,
   pendingRequestsMax,
   type WorkerRequest,
-} from '../../web/kernel/protocol/sandbox/frame-messages.ts';
-import type { FileLike } from '../../web/kernel/lib/encoding/file-values.ts';
+} from '../../web/protocol/sandbox/frame-messages.ts';
+import type { FileLike } from '../../web/lib/encoding/file-values.ts';
 import { PageRequests } from './page-requests.ts';
 
 const bytesOf = (file: FileLike) => file.arrayBuffer();

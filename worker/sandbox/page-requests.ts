@@ -1,14 +1,14 @@
 // The Worker's requests to the page: reading chunks of shared files, within the relay's concurrency
 // limit, storing checkpoints, and fetching compiled code.
-import { concatBytes } from '../../web/kernel/lib/bytes/bytes.ts';
-import type { FileLike } from '../../web/kernel/lib/encoding/file-values.ts';
-import { newerCodeRequest } from '../../web/kernel/protocol/sandbox/code-cache.ts';
+import { concatBytes } from '../../web/lib/bytes/bytes.ts';
+import type { FileLike } from '../../web/lib/encoding/file-values.ts';
+import { newerCodeRequest } from '../../web/protocol/sandbox/code-cache.ts';
 import {
   readBytesMax,
   pendingRequestsMax,
   type HostResponse,
   type WorkerRequest,
-} from '../../web/kernel/protocol/sandbox/frame-messages.ts';
+} from '../../web/protocol/sandbox/frame-messages.ts';
 import { ReadTime } from './read-time.ts';
 
 export type PageRequest = WorkerRequest | typeof newerCodeRequest;

@@ -1,9 +1,6 @@
 // The relay's proof that its Worker has stopped. The task runtime echoes a token that the job's code
 // never sees, from a task of its own, so only while that code is not running.
-import {
-  isPausedMessage,
-  type PauseRequest,
-} from '../../web/kernel/protocol/sandbox/frame-messages.ts';
+import { isPausedMessage, type PauseRequest } from '../../web/protocol/sandbox/frame-messages.ts';
 
 export class PauseVerifier {
   readonly #secret = crypto.getRandomValues(new Uint32Array(4)).join();

@@ -1,7 +1,7 @@
 // The time that reading shared files takes, which counts against no time limit of the code. Only
 // the first read of each byte is excused; otherwise code that keeps reading would never time out.
-import { FirstReads } from '../../web/kernel/lib/jobs/first-reads.ts';
-import type { FileRange } from '../../web/kernel/protocol/sandbox/sandbox-types.ts';
+import { FirstReads } from '../../web/protocol/jobs/first-reads.ts';
+import type { FileRange } from '../../web/protocol/sandbox/sandbox-types.ts';
 
 /** Bytes that have arrived must still be copied and parsed, as a model is into its session. */
 export const parseMsPerMiB = 200;

@@ -1,11 +1,11 @@
 // What the parts of the sandbox's Worker share. task-runtime.ts makes it before any code loads.
-import type { FileLike } from '../../web/kernel/lib/encoding/file-values.ts';
+import type { FileLike } from '../../web/lib/encoding/file-values.ts';
 import type {
   SafepointMessage,
   StillMessage,
   WorkerToFrame,
-} from '../../web/kernel/protocol/sandbox/frame-messages.ts';
-import type { CodeCacheEntry } from '../../web/kernel/protocol/sandbox/code-cache.ts';
+} from '../../web/protocol/sandbox/frame-messages.ts';
+import type { CodeCacheEntry } from '../../web/protocol/sandbox/code-cache.ts';
 import type { PageRequests, PageRequest } from './page-requests.ts';
 import type { TaskLog } from './task-log.ts';
 import type { ActivityGate } from './activity-gate.ts';

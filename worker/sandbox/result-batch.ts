@@ -1,9 +1,6 @@
 // Batches results, because a message per item would cost more than most items do.
-import type {
-  SandboxError,
-  SandboxResults,
-} from '../../web/kernel/protocol/sandbox/sandbox-types.ts';
-import { concatBytes } from '../../web/kernel/lib/bytes/bytes.ts';
+import type { SandboxError, SandboxResults } from '../../web/protocol/sandbox/sandbox-types.ts';
+import { concatBytes } from '../../web/lib/bytes/bytes.ts';
 
 /** A larger value that is alone in its batch gives up its own buffer. */
 const copiedBytesMax = 1024 * 1024;

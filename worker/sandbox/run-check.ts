@@ -1,5 +1,5 @@
 // Runs a check (`SpanCheck`) instead of an item, and returns whether it passes.
-import type { SpanCheck } from '../../web/kernel/protocol/sandbox/sandbox-types.ts';
+import type { SpanCheck } from '../../web/protocol/sandbox/sandbox-types.ts';
 import type { Program } from '../engines/engine.ts';
 
 export async function runCheck(

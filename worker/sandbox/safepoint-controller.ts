@@ -3,7 +3,7 @@
 import type {
   SafepointMessage,
   SafepointSetup,
-} from '../../web/kernel/protocol/sandbox/frame-messages.ts';
+} from '../../web/protocol/sandbox/frame-messages.ts';
 import type { PausableClock } from './pausable-clock.ts';
 
 export interface SafepointListener {

@@ -3,7 +3,7 @@
 import type {
   SafepointMessage,
   SafepointSetup,
-} from '../../web/kernel/protocol/sandbox/frame-messages.ts';
+} from '../../web/protocol/sandbox/frame-messages.ts';
 import { isCompiling } from './gate-globals.ts';
 import { isGecko } from './is-gecko.ts';
 import type { PausableClock } from './pausable-clock.ts';

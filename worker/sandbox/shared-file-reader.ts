@@ -1,7 +1,7 @@
 // Implements `task.read` and `task.text`. A file that was read completely is cached for later
 // items.
-import type { ListedFile } from '../../web/kernel/protocol/sandbox/sandbox-types.ts';
-import { FileUses } from '../../web/kernel/lib/usage/sandbox-metering.ts';
+import type { ListedFile } from '../../web/protocol/sandbox/sandbox-types.ts';
+import { FileUses } from '../../web/protocol/usage/sandbox-metering.ts';
 import type { PackedFiles } from '../item/packed-files.ts';
 
 const decoder = new TextDecoder();

@@ -1,7 +1,7 @@
 // Takes the machine's sleep out of what a Worker has measured. The Worker cannot tell a sleep from
 // a long synchronous item, but the relay can, because only a sleep interrupts the page's pings.
-import { withoutSleep } from '../../web/kernel/lib/async/without-sleep.ts';
-import type { SandboxResults } from '../../web/kernel/protocol/sandbox/sandbox-types.ts';
+import { withoutSleep } from '../../web/lib/async/without-sleep.ts';
+import type { SandboxResults } from '../../web/protocol/sandbox/sandbox-types.ts';
 
 const sleepsMax = 256;
 

@@ -1,7 +1,7 @@
 // Runs the items of a span in sequence, sends their results, and saves and restores their state.
 // Its state is in closures: a method would hand its `this` to callbacks that the code can replace.
-import { isIsolated } from '../../web/kernel/lib/jobs/runtimes.ts';
-import { stateBytesMax } from '../../web/kernel/limits.ts';
+import { isIsolated } from '../../web/protocol/jobs/runtimes.ts';
+import { stateBytesMax } from '../../web/protocol/limits.ts';
 import {
   flushBytes,
   flushEveryMs,
@@ -11,8 +11,8 @@ import {
   sliceMs,
   type FrameToWorker,
   type SentSpan,
-} from '../../web/kernel/protocol/sandbox/frame-messages.ts';
-import type { SandboxError, SandboxJob } from '../../web/kernel/protocol/sandbox/sandbox-types.ts';
+} from '../../web/protocol/sandbox/frame-messages.ts';
+import type { SandboxError, SandboxJob } from '../../web/protocol/sandbox/sandbox-types.ts';
 import { ResultBatch } from './result-batch.ts';
 import { Prober } from '../timing/contention-probe.ts';
 import { withFields } from '../item/describe-error.ts';

@@ -4,8 +4,8 @@ import {
   logEveryMs,
   logLinesMax,
   progressEveryMs,
-} from '../../web/kernel/protocol/sandbox/frame-messages.ts';
-import { logBytesPerPartMax } from '../../web/kernel/limits.ts';
+} from '../../web/protocol/sandbox/frame-messages.ts';
+import { logBytesPerPartMax } from '../../web/protocol/limits.ts';
 import { quietConsole, TaskLog } from './task-log.ts';
 
 function setUp() {

@@ -1,13 +1,13 @@
 // Handles task.log, console and task.progress. Lines are sent in batches, a few times a second, so
 // that they never delay results.
-import { logBytesPerPartMax } from '../../web/kernel/limits.ts';
+import { logBytesPerPartMax } from '../../web/protocol/limits.ts';
 import {
   logCharsMax,
   logEveryMs,
   logLinesMax,
   progressEveryMs,
-} from '../../web/kernel/protocol/sandbox/frame-messages.ts';
-import type { LogLine } from '../../web/kernel/protocol/sandbox/sandbox-types.ts';
+} from '../../web/protocol/sandbox/frame-messages.ts';
+import type { LogLine } from '../../web/protocol/sandbox/sandbox-types.ts';
 
 /**
  * A verbose item keeps its first lines and these last ones, where a program's warnings tend to be.

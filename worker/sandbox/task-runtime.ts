@@ -4,8 +4,8 @@
 // because the relay (frame-relay.ts) refuses invalid messages.
 import { pinLocaleAndTimeZone } from '../../web/data/values/pin-locale.ts';
 import { zoneOffsets } from '../../web/data/values/zone-offsets.ts';
-import type { FileLike } from '../../web/kernel/lib/encoding/file-values.ts';
-import { sliceMs, type FrameToWorker } from '../../web/kernel/protocol/sandbox/frame-messages.ts';
+import type { FileLike } from '../../web/lib/encoding/file-values.ts';
+import { sliceMs, type FrameToWorker } from '../../web/protocol/sandbox/frame-messages.ts';
 import { heldFiles } from './in-memory-blobs.ts';
 import { PageRequests } from './page-requests.ts';
 import { quietConsole, TaskLog } from './task-log.ts';

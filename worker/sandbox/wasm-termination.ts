@@ -1,6 +1,6 @@
 // Makes every way to compile WebAssembly add termination polls, and every way to instantiate it
 // supply their imports. Like wasm-memory-limit.ts, it calls only functions that it has captured.
-import { unpollablePrefix } from '../../web/kernel/lib/jobs/browser-limits.ts';
+import { unpollablePrefix } from '../../web/protocol/jobs/browser-limits.ts';
 import { pollModule, withTerminationPolls } from '../rewriter/termination/add-polls.ts';
 import { pollBudget } from '../rewriter/termination/poll-code.ts';
 import { replaceConstructor, replaceMember } from './replace-members.ts';

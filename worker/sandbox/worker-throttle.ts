@@ -1,6 +1,6 @@
 // The relay's side of a throttle. A Worker in a long synchronous item reads no messages, so it is
 // sent one request at most, however often the page changes its mind meanwhile.
-import type { ThrottleRequest } from '../../web/kernel/protocol/sandbox/frame-messages.ts';
+import type { ThrottleRequest } from '../../web/protocol/sandbox/frame-messages.ts';
 import type { PausableClock } from './pausable-clock.ts';
 
 export class WorkerThrottle {

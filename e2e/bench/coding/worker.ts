@@ -2,9 +2,9 @@
 // once and reused.
 import { ReedSolomonErasure } from '@digitaldefiance/reed-solomon-erasure.wasm/browser';
 import { expose } from 'comlink';
-import { kernelFor, kernelMemoryPages } from '../../../web/kernel/lib/erasure/simd-kernel.ts';
-import { productFor } from '../../../web/kernel/lib/erasure/matrix.ts';
-import { sliceBytes } from '../../../web/kernel/lib/erasure/split-join-slices.ts';
+import { kernelFor, kernelMemoryPages } from '../../../web/lib/erasure/simd-kernel.ts';
+import { productFor } from '../../../web/lib/erasure/matrix.ts';
+import { sliceBytes } from '../../../web/lib/erasure/split-join-slices.ts';
 import { ErasureCoder } from '../../../worker/codec/erasure-coder.ts';
 
 /**

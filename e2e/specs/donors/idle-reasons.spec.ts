@@ -8,7 +8,7 @@ import {
   localReasonMessage,
   remoteReasonMessage,
   type ReasonCode,
-} from '../../../web/kernel/protocol/donors/idle-reasons.ts';
+} from '../../../web/protocol/donors/idle-reasons.ts';
 import { busyCode, expect, submitRange, test, waitingCode } from '../../harness/cluster.ts';
 import { openHideableTab } from '../../harness/hideable-tab.ts';
 import { donate, waitForMembers } from '../../harness/profile.ts';

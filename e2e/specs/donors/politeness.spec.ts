@@ -1,5 +1,5 @@
 // A donor's tab yields to its user immediately.
-import { pausedItemMsMin } from '../../../web/kernel/limits.ts';
+import { pausedItemMsMin } from '../../../web/protocol/limits.ts';
 import { busyCode, expect, submitRange, test } from '../../harness/cluster.ts';
 import { donate } from '../../harness/profile.ts';
 import { openFakeDeviceDonor } from '../../harness/fake-device.ts';

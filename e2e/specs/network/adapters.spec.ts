@@ -15,7 +15,7 @@ import {
 import { build } from 'vite';
 import { startServer, type RunningServer } from '../../../signaling/server.ts';
 import { findBrowser } from '../../../web/client/node/chromium/browser.mjs';
-import type { Table } from '../../../web/kernel/platform.ts';
+import type { Table } from '../../../web/platform/ports.ts';
 import type { Adapters } from '../../fixtures/adapters/page.ts';
 import { Profile } from '../../harness/profile.ts';
 

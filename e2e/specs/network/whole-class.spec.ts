@@ -1,7 +1,7 @@
 // Tests a pool that works in rounds, on more real peers than a group of the default size holds.
 import { join } from 'node:path';
 import type { Page } from '@playwright/test';
-import { groupPeersMax } from '../../../web/kernel/limits.ts';
+import { groupPeersMax } from '../../../web/protocol/limits.ts';
 import { expect, openCluster } from '../../harness/cluster.ts';
 import { openDonorWith, runRounds } from '../../harness/pool-rounds.ts';
 import { lull, test } from '../../harness/shell.ts';

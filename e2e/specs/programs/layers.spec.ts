@@ -1,6 +1,6 @@
 // The layers between a program and its files are reconfigured while the program runs and moves.
 import { rewrite } from '../../../worker/rewriter/rewrite.ts';
-import type { Layer } from '../../../web/kernel/lib/jobs/syscall-layer-types.ts';
+import type { Layer } from '../../../web/protocol/jobs/syscall-layer-types.ts';
 import type { CommandResult } from '../../../worker/engines/command-result.ts';
 import { compiled } from '../../../worker/machine/testing/programs.ts';
 import { expect, test } from '../../harness/cluster.ts';

@@ -2,8 +2,8 @@
 // donors leave midway.
 import { readFile } from 'node:fs/promises';
 import type { Page } from '@playwright/test';
-import type { Layer } from '../../../web/kernel/lib/jobs/syscall-layer-types.ts';
-import { pausedItemMsMin } from '../../../web/kernel/limits.ts';
+import type { Layer } from '../../../web/protocol/jobs/syscall-layer-types.ts';
+import { pausedItemMsMin } from '../../../web/protocol/limits.ts';
 import { runInNodeWasi } from '../../../worker/machine/testing/node-run.ts';
 import { collectJobResults, expect, test } from '../../harness/cluster.ts';
 import { startFirefox } from '../../harness/firefox.ts';

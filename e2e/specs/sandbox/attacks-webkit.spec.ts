@@ -1,7 +1,7 @@
 // Tries the sandbox escapes of attacks.spec.ts in WebKitGTK, and the ways to hide a loop from its
 // polls.
 import { expect, test } from '@playwright/test';
-import { isBrowserLimit } from '../../../web/kernel/lib/jobs/browser-limits.ts';
+import { isBrowserLimit } from '../../../web/protocol/jobs/browser-limits.ts';
 import { assembleAny } from '../../../worker/rewriter/testing/assemble-any.ts';
 import { attacks } from '../../fixtures/attacks/attacks.ts';
 import { attempt, runInJob } from '../../fixtures/attacks/attempt.ts';

@@ -3,7 +3,7 @@ import { execFile } from 'node:child_process';
 import { readFile, writeFile } from 'node:fs/promises';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
-import { inviteFragment } from '../../../web/kernel/lib/identity/invite-link.ts';
+import { inviteFragment } from '../../../web/lib/identity/invite-link.ts';
 import { runInNodeWasi } from '../../../worker/machine/testing/node-run.ts';
 import { expect, test } from '@playwright/test';
 import { useFormAndResults } from '../../harness/form-and-results.ts';

@@ -6,8 +6,8 @@ import {
   popTimer,
   pushTimer,
   type Timer,
-} from '../../kernel/lib/async/timer-heap.ts';
-import type { Cancel, Clock } from '../../kernel/platform.ts';
+} from '../../lib/async/timer-heap.ts';
+import type { Cancel, Clock } from '../../platform/ports.ts';
 import { SiteClock } from './site-clock.ts';
 
 /** Wakes the page once, `ms` from now or a little later. Another call replaces the earlier one. */

@@ -1,6 +1,6 @@
 // The Random port on `crypto.getRandomValues`. Jitter uses it too, so that no weak source can be
 // mistaken for a strong one.
-import type { Random } from '../../kernel/platform.ts';
+import type { Random } from '../../platform/ports.ts';
 
 /** The limit of one getRandomValues call. */
 const bytesPerCallMax = 65_536;

@@ -1,5 +1,5 @@
 // Follows the site's time while a page is open: either clock may be set at any moment.
-import type { Clock } from '../../kernel/platform.ts';
+import type { Clock } from '../../platform/ports.ts';
 import { clockSkewOf, correctedWallClock, type SiteTime } from './clock-skew.ts';
 
 const checkEveryMs = 10_000;

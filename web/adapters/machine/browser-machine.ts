@@ -1,8 +1,8 @@
 // The Machine port in a browser: user input, visibility and the sensors in this folder. A page
 // receives input only in its own window, so the tabs of a profile broadcast it: typing in one stops
 // the workers of all.
-import { browserNameOf } from '../../kernel/lib/identity/browser-name.ts';
-import type { Machine } from '../../kernel/platform.ts';
+import { browserNameOf } from '../../lib/identity/browser-name.ts';
+import type { Machine } from '../../platform/ports.ts';
 import { batterySensor } from './battery-sensor.ts';
 import { connectionSensor } from './connection-sensor.ts';
 import { frozenSensor, heapShare, watchLongFrames } from './page-sensors.ts';

@@ -1,6 +1,6 @@
 // Measures how much CPU time one more worker would get. Each scout runs in a Worker of its own, which
 // later ones reuse.
-import type { ProbeMeasurement } from '../../kernel/protocol/sandbox/sandbox-types.ts';
+import type { ProbeMeasurement } from '../../protocol/sandbox/sandbox-types.ts';
 import type { SpareCpuRequest, SpareCpuReport } from '../../../worker/timing/spare-cpu-worker.ts';
 
 const scoutWorker = () =>

@@ -1,5 +1,5 @@
 // Senses whether the user is active in any program (Idle Detection API: Chromium, with permission).
-import { userIdleMs } from '../../kernel/protocol/donors/idle-reasons.ts';
+import { userIdleMs } from '../../protocol/donors/idle-reasons.ts';
 import { unsupportedSensor, type Sensor } from './sensor.ts';
 
 export type UserActivity = 'active' | 'away';

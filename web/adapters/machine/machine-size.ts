@@ -1,4 +1,4 @@
-import type { Machine } from '../../kernel/platform.ts';
+import type { Machine } from '../../platform/ports.ts';
 
 /** The cores and memory that the browser reports. */
 export function machineSize(): Pick<Machine, 'cores' | 'memoryMiB'> {

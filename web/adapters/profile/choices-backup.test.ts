@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
-import { unwrap } from '../../kernel/lib/outcome.ts';
-import { memoryStorage } from '../../kernel/memory-storage.ts';
-import type { Storage } from '../../kernel/platform.ts';
-import { choiceKeys, consentKey, limitsKey } from '../../kernel/protocol/donors/choice-keys.ts';
+import { unwrap } from '../../lib/outcome.ts';
+import { memoryStorage } from '../../platform/memory-storage.ts';
+import type { Storage } from '../../platform/ports.ts';
+import { choiceKeys, consentKey, limitsKey } from '../../protocol/donors/choice-keys.ts';
 import { seededRandom } from '../../kernel/testing/seeded-random.ts';
 import { ChoicesBackup } from './choices-backup.ts';
 

@@ -2,9 +2,9 @@
 // deletes all of a site's databases, but leaves localStorage alone. A user who clears the site's
 // data clears both, and is asked again.
 import * as v from 'valibot';
-import { success } from '../../kernel/lib/outcome.ts';
-import type { Storage, Table } from '../../kernel/platform.ts';
-import { choiceKeys } from '../../kernel/protocol/donors/choice-keys.ts';
+import { success } from '../../lib/outcome.ts';
+import type { Storage, Table } from '../../platform/ports.ts';
+import { choiceKeys } from '../../protocol/donors/choice-keys.ts';
 import { localStorageIfAllowed } from '../storage/site-data.ts';
 
 type Texts = Pick<globalThis.Storage, 'getItem' | 'setItem' | 'removeItem'>;

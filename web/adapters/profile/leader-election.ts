@@ -1,6 +1,6 @@
 // Elects the leader tab of a browser profile, which owns the profile's store. The other tabs wait
 // for its lock, and one takes over when it closes, or steals the lock when it is suspended.
-import type { Cancel, Clock } from '../../kernel/platform.ts';
+import type { Cancel, Clock } from '../../platform/ports.ts';
 import { tabChannel, tabLocks } from '../storage/site-data.ts';
 import { answerPings, watchLeader } from './leader-heartbeat.ts';
 

@@ -1,6 +1,6 @@
 // Notices a leader tab that the browser has suspended. Such a tab keeps its lock, but answers no
 // message.
-import type { Cancel, Clock } from '../../kernel/platform.ts';
+import type { Cancel, Clock } from '../../platform/ports.ts';
 
 export const pingEveryMs = 2_000;
 /** Pings are counted instead of time, because a machine that sleeps suspends all its tabs. */

@@ -1,8 +1,8 @@
 // The identity of the donor that a program starts on its own machine. It is derived, so that a job
 // can name it before it has started, and so that the site's page never gets the user's own secret.
-import { encodeWire } from '../../kernel/lib/encoding/wire-codec.ts';
-import type { IdentityId } from '../../kernel/lib/ids.ts';
-import type { Signer } from '../../kernel/platform.ts';
+import { encodeWire } from '../../lib/encoding/wire-codec.ts';
+import type { IdentityId } from '../../lib/ids.ts';
+import type { Signer } from '../../platform/ports.ts';
 import { signerOfSeed } from './web-crypto.ts';
 
 /** A site's page sees this secret, so each site gets another. */

@@ -2,8 +2,8 @@
 // own, because a name that was given to friends is not meant for strangers. So has each identity,
 // because a browser must not rename the owner of one that it imports.
 import * as v from 'valibot';
-import { failure, success, type Outcome } from '../../kernel/lib/outcome.ts';
-import { sanitizeDisplayName } from '../../kernel/lib/identity/sanitize-display-name.ts';
+import { failure, success, type Outcome } from '../../lib/outcome.ts';
+import { sanitizeDisplayName } from '../../lib/identity/sanitize-display-name.ts';
 import type { TextStorage } from './network-store.ts';
 import { localStorageIfAllowed } from '../storage/site-data.ts';
 

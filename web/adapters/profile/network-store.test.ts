@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
-import { bytesOfHex } from '../../kernel/lib/bytes/bytes.ts';
-import { purposeCharsMax, senderCharsMax } from '../../kernel/lib/identity/invite-link.ts';
-import { networkIdOf } from '../../kernel/lib/identity/network-key-derivation.ts';
+import { bytesOfHex } from '../../lib/bytes/bytes.ts';
+import { purposeCharsMax, senderCharsMax } from '../../lib/identity/invite-link.ts';
+import { networkIdOf } from '../../lib/identity/network-key-derivation.ts';
 import { createNetworkStore, savedNetworksMax, type TextStorage } from './network-store.ts';
 import { webDigest } from './web-crypto.ts';
 

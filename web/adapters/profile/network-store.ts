@@ -1,7 +1,7 @@
 // Stores the keys of the profile's private networks, and which one is current. It uses
 // localStorage, because a page needs its network before anything starts, and all tabs must agree.
 import * as v from 'valibot';
-import { bytesOfHex } from '../../kernel/lib/bytes/bytes.ts';
+import { bytesOfHex } from '../../lib/bytes/bytes.ts';
 import {
   networkTitleCharsMax,
   networkTitleOf,
@@ -10,10 +10,10 @@ import {
   type Invite,
   type InviteAnswer,
   type SavedNetwork,
-} from '../../kernel/lib/identity/invite-link.ts';
-import { networkIdOf } from '../../kernel/lib/identity/network-key-derivation.ts';
-import { failure, success, type Outcome } from '../../kernel/lib/outcome.ts';
-import type { Digest } from '../../kernel/platform.ts';
+} from '../../lib/identity/invite-link.ts';
+import { networkIdOf } from '../../lib/identity/network-key-derivation.ts';
+import { failure, success, type Outcome } from '../../lib/outcome.ts';
+import type { Digest } from '../../platform/ports.ts';
 import { localStorageIfAllowed } from '../storage/site-data.ts';
 
 /** Keeps the list short enough to read. */

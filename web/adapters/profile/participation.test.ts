@@ -1,5 +1,5 @@
 import { expect, test, vi } from 'vitest';
-import { participantMark } from '../../kernel/lib/identity/participant-mark.ts';
+import { participantMark } from '../../lib/identity/participant-mark.ts';
 import { participationIn } from './participation.ts';
 
 function texts() {

@@ -1,7 +1,7 @@
 // Whether this browser's user has chosen to take part in a network, by donating or submitting.
 // Until then its tabs use only the site's relay, so that opening a link reveals no IP address.
-import type { Cancel } from '../../kernel/platform.ts';
-import { participantMark } from '../../kernel/lib/identity/participant-mark.ts';
+import type { Cancel } from '../../platform/ports.ts';
+import { participantMark } from '../../lib/identity/participant-mark.ts';
 import { localStorageIfAllowed } from '../storage/site-data.ts';
 import type { TextStorage } from './network-store.ts';
 

@@ -1,8 +1,8 @@
 // Stores the profile's team in each network. It uses localStorage, so that all tabs agree.
 import * as v from 'valibot';
-import { networkTitleCharsMax, networkTitleOf } from '../../kernel/lib/identity/invite-link.ts';
-import { failure, success, type Outcome } from '../../kernel/lib/outcome.ts';
-import type { Team } from '../../kernel/lib/identity/team-link-and-mark.ts';
+import { networkTitleCharsMax, networkTitleOf } from '../../lib/identity/invite-link.ts';
+import { failure, success, type Outcome } from '../../lib/outcome.ts';
+import type { Team } from '../../lib/identity/team-link-and-mark.ts';
 import { savedNetworksMax, type TextStorage } from './network-store.ts';
 import { localStorageIfAllowed } from '../storage/site-data.ts';
 

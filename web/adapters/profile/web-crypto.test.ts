@@ -1,8 +1,8 @@
 import 'fake-indexeddb/auto';
 import { openDB } from 'idb';
 import { expect, test, vi } from 'vitest';
-import { bytesOfHex, hexOf } from '../../kernel/lib/bytes/bytes.ts';
-import type { Outcome } from '../../kernel/lib/outcome.ts';
+import { bytesOfHex, hexOf } from '../../lib/bytes/bytes.ts';
+import type { Outcome } from '../../lib/outcome.ts';
 import { seededRandom } from '../../kernel/testing/seeded-random.ts';
 import { identityIdOf, identityOfSeed, openIdentity, webDigest } from './web-crypto.ts';
 

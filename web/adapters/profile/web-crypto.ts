@@ -6,12 +6,12 @@
 // lost with the profile.
 import { base64urlnopad } from '@scure/base';
 import { openDB, type DBSchema, type IDBPDatabase } from 'idb';
-import { backoffMs } from '../../kernel/lib/async/backoff.ts';
-import { bytesOfHex, concatBytes, hexOf } from '../../kernel/lib/bytes/bytes.ts';
-import { evictOldest } from '../../kernel/lib/collections/evict-oldest.ts';
-import { identityId, type IdentityId } from '../../kernel/lib/ids.ts';
-import { failure, success, unwrap, type Outcome } from '../../kernel/lib/outcome.ts';
-import type { Digest, Random, Signer } from '../../kernel/platform.ts';
+import { backoffMs } from '../../lib/async/backoff.ts';
+import { bytesOfHex, concatBytes, hexOf } from '../../lib/bytes/bytes.ts';
+import { evictOldest } from '../../lib/collections/evict-oldest.ts';
+import { identityId, type IdentityId } from '../../lib/ids.ts';
+import { failure, success, unwrap, type Outcome } from '../../lib/outcome.ts';
+import type { Digest, Random, Signer } from '../../platform/ports.ts';
 import { isPermanentOpenError } from '../storage/idb-storage.ts';
 import { supportedBrowsers } from '../browser/feature-check.ts';
 

@@ -1,7 +1,7 @@
 // Holds a direct transport back until its user takes part. Until then it neither dials nor answers,
 // so no other tab and no STUN server hears from it.
-import { failure, success, type Outcome } from '../../kernel/lib/outcome.ts';
-import type { Cancel, Transport } from '../../kernel/platform.ts';
+import { failure, success, type Outcome } from '../../lib/outcome.ts';
+import type { Cancel, Transport } from '../../platform/ports.ts';
 import type { Participation } from '../profile/participation.ts';
 
 export type Gate = Pick<Participation, 'hasBegun' | 'onBegun'>;

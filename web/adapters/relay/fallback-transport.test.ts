@@ -1,15 +1,15 @@
 // Two kernels that are joined by a direct network and by a relay, in virtual time.
 import { expect, test, vi } from 'vitest';
-import { unwrap } from '../../kernel/lib/outcome.ts';
-import type { Link, Transport } from '../../kernel/platform.ts';
-import { networkContract } from '../../kernel/protocol/contracts/network.ts';
+import { unwrap } from '../../lib/outcome.ts';
+import type { Link, Transport } from '../../platform/ports.ts';
+import { networkContract } from '../../protocol/contracts/network.ts';
 import { MemoryNetwork } from '../../kernel/testing/memory-transport.ts';
 import { seededRandom } from '../../kernel/testing/seeded-random.ts';
 import { testKernel, type TestKernel } from '../../kernel/testing/test-kernel.ts';
 import { VirtualClock } from '../../kernel/testing/virtual-clock.ts';
 import { participationIn, type Participation } from '../profile/participation.ts';
 import { fallbackTransport, relayAfterMs } from './fallback-transport.ts';
-import { clockContract } from '../../kernel/protocol/contracts/clock.ts';
+import { clockContract } from '../../protocol/contracts/clock.ts';
 
 type Tab = TestKernel & { readonly participation: Participation };
 

@@ -2,13 +2,13 @@
 // link opens sooner. While a relayed link is open its dialler keeps trying directly, and the network
 // manager moves to the direct link once there is one. It moves back if that link stalls.
 // A visitor's tab uses only the relay, and upgrades all its links when its user takes part.
-import { backoffMs } from '../../kernel/lib/async/backoff.ts';
-import { waitAtMost } from '../../kernel/lib/async/wait-at-most.ts';
-import { evictOldest } from '../../kernel/lib/collections/evict-oldest.ts';
-import type { PeerId } from '../../kernel/lib/ids.ts';
-import type { Outcome } from '../../kernel/lib/outcome.ts';
-import { linksMax } from '../../kernel/limits.ts';
-import type { Clock, Link, Transport } from '../../kernel/platform.ts';
+import { backoffMs } from '../../lib/async/backoff.ts';
+import { waitAtMost } from '../../lib/async/wait-at-most.ts';
+import { evictOldest } from '../../lib/collections/evict-oldest.ts';
+import type { PeerId } from '../../lib/ids.ts';
+import type { Outcome } from '../../lib/outcome.ts';
+import { linksMax } from '../../protocol/limits.ts';
+import type { Clock, Link, Transport } from '../../platform/ports.ts';
 import { deferredTransport, type Gate } from './deferred-transport.ts';
 
 /** The head start of a direct dial. Most need less than a second. */

@@ -8,7 +8,7 @@
 // This authenticates nobody. The exchanged values are the link's binding, which both identities sign in
 // the kernel's handshake, so that fails if the server has replaced one.
 import { AEAD_AES_128_GCM, CipherSuite, KDF_HKDF_SHA256, KEM_DHKEM_P256_HKDF_SHA256 } from 'hpke';
-import { concatBytes } from '../../kernel/lib/bytes/bytes.ts';
+import { concatBytes } from '../../lib/bytes/bytes.ts';
 
 /** Messages are numbered implicitly, so `open` rejects a replayed, reordered or altered one. */
 export interface Cipher {

@@ -1,6 +1,6 @@
 // The frames of one relayed link, as a duplex stream of payloads.
-import type { Fault } from '../../kernel/lib/outcome.ts';
-import { relayWindowBytes } from '../../kernel/protocol/signaling/relay.ts';
+import type { Fault } from '../../lib/outcome.ts';
+import { relayWindowBytes } from '../../protocol/signaling/relay.ts';
 
 /** Twice the windows of both planes. A peer that sends more ignores them. */
 const unreadBytesMax = 4 * relayWindowBytes;

@@ -2,10 +2,10 @@
 //
 //   0, 1: a message of the control or data plane
 //   2, 3: an acknowledgement of that many bytes (4, big-endian) of the control or data plane
-import { concatBytes } from '../../kernel/lib/bytes/bytes.ts';
-import type { PeerId } from '../../kernel/lib/ids.ts';
-import type { Link } from '../../kernel/platform.ts';
-import type { LinkRoute } from '../../kernel/protocol/contracts/network.ts';
+import { concatBytes } from '../../lib/bytes/bytes.ts';
+import type { PeerId } from '../../lib/ids.ts';
+import type { Link } from '../../platform/ports.ts';
+import type { LinkRoute } from '../../protocol/contracts/network.ts';
 import type { LinkCiphers } from './key-exchange.ts';
 import type { RelayConnection } from './relay-connection.ts';
 import { WindowedChannel } from './windowed-channel.ts';

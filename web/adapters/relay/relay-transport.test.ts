@@ -7,15 +7,15 @@ import {
   serverUnderTest,
   type ServerUnderTest,
 } from '../../../signaling/testing/server-under-test.ts';
-import { groupId, makePeerId } from '../../kernel/lib/ids.ts';
-import { unwrap } from '../../kernel/lib/outcome.ts';
+import { groupId, makePeerId } from '../../lib/ids.ts';
+import { unwrap } from '../../lib/outcome.ts';
 import { handshake } from '../../kernel/network/handshake.ts';
-import type { DirectoryListener, Link, Transport } from '../../kernel/platform.ts';
+import type { DirectoryListener, Link, Transport } from '../../platform/ports.ts';
 import {
   decodeRelayFrame,
   encodeRelayFrame,
   type RelayFrame,
-} from '../../kernel/protocol/signaling/relay.ts';
+} from '../../protocol/signaling/relay.ts';
 import { MemoryNetwork } from '../../kernel/testing/memory-transport.ts';
 import { testPlatform } from '../../kernel/testing/test-kernel.ts';
 import {

@@ -1,11 +1,11 @@
 // The Transport port through the site's server, for peers that cannot connect over WebRTC. Links
 // are encrypted from end to end, and last only as long as both peers' sockets.
-import { hexOf } from '../../kernel/lib/bytes/bytes.ts';
-import type { PeerId } from '../../kernel/lib/ids.ts';
-import { failure, success, type Fault, type Outcome } from '../../kernel/lib/outcome.ts';
-import { connectTimeoutMs } from '../../kernel/limits.ts';
-import type { Cancel, Clock, Link, Random, Transport } from '../../kernel/platform.ts';
-import type { Obstacle } from '../../kernel/protocol/contracts/network.ts';
+import { hexOf } from '../../lib/bytes/bytes.ts';
+import type { PeerId } from '../../lib/ids.ts';
+import { failure, success, type Fault, type Outcome } from '../../lib/outcome.ts';
+import { connectTimeoutMs } from '../../protocol/limits.ts';
+import type { Cancel, Clock, Link, Random, Transport } from '../../platform/ports.ts';
+import type { Obstacle } from '../../protocol/contracts/network.ts';
 import {
   decodeRelayFrame,
   encodeRelayFrame,
@@ -13,7 +13,7 @@ import {
   relayLinkIdBytes,
   type RelayFrame,
   type RelayNotice,
-} from '../../kernel/protocol/signaling/relay.ts';
+} from '../../protocol/signaling/relay.ts';
 import type { BinaryPort } from '../server/directory-client.ts';
 import { relayAfterMs } from './fallback-transport.ts';
 import { exchangeKeys } from './key-exchange.ts';

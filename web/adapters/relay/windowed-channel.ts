@@ -1,7 +1,7 @@
 // The Channel port with flow control from end to end. All of a peer's relayed links share one
 // socket, so each plane sends only a window ahead of its receiver's acknowledgements.
-import type { Channel } from '../../kernel/platform.ts';
-import { relayMessageBytesMax, relayWindowBytes } from '../../kernel/protocol/signaling/relay.ts';
+import type { Channel } from '../../platform/ports.ts';
+import { relayMessageBytesMax, relayWindowBytes } from '../../protocol/signaling/relay.ts';
 
 /**
  * A receiver acknowledges once this much has arrived, so probes and small calls cause no traffic of

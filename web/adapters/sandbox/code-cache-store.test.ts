@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { codeCacheBytesMax } from '../../kernel/protocol/sandbox/code-cache.ts';
+import { codeCacheBytesMax } from '../../protocol/sandbox/code-cache.ts';
 import { VirtualClock } from '../../kernel/testing/virtual-clock.ts';
 import { CodeCacheStore } from './code-cache-store.ts';
 

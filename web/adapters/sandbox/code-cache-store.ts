@@ -1,7 +1,7 @@
 // The page's code caches (protocol/sandbox/code-cache.ts). They outlive a donor's stop, but are
 // never stored in the profile.
-import type { Clock } from '../../kernel/platform.ts';
-import { codeCacheBytesMax } from '../../kernel/protocol/sandbox/code-cache.ts';
+import type { Clock } from '../../platform/ports.ts';
+import { codeCacheBytesMax } from '../../protocol/sandbox/code-cache.ts';
 import { SharedCodeCache, type CodeCacheSlot } from './shared-code-cache.ts';
 
 const cachesMax = 16;

@@ -2,12 +2,12 @@
 // Other tabs may read their segments meanwhile and afterwards.
 import type { EngineFile, SiteEngine } from '../../data/http/engine-index.ts';
 import { ResumableDownload } from '../../data/http/resumable-download.ts';
-import { hexOf } from '../../kernel/lib/bytes/bytes.ts';
-import { PartialFile } from '../../kernel/lib/bytes/partial-file.ts';
-import type { Transfer } from '../../kernel/lib/jobs/activity.ts';
-import { TransferMeter } from '../../kernel/lib/jobs/transfer-meter.ts';
-import { engineSegmentBytes } from '../../kernel/limits.ts';
-import type { SharedEngine } from '../../kernel/platform.ts';
+import { hexOf } from '../../lib/bytes/bytes.ts';
+import { PartialFile } from '../../lib/bytes/partial-file.ts';
+import type { Transfer } from '../../protocol/jobs/activity.ts';
+import { TransferMeter } from '../../protocol/jobs/transfer-meter.ts';
+import { engineSegmentBytes } from '../../protocol/limits.ts';
+import type { SharedEngine } from '../../platform/ports.ts';
 import { cachedFile, cacheFile } from './engine-cache.ts';
 
 export const filesOf = ({ script, assets }: SiteEngine): EngineFile[] => [

@@ -1,10 +1,10 @@
 // Notices a runtime whose engine cannot start in this browser, as Pyodide cannot on some versions
 // of iOS. The tab then leaves its jobs to other donors, instead of reporting them as broken.
-import type { Runtime } from '../../kernel/lib/jobs/runtimes.ts';
-import { failure, type Outcome } from '../../kernel/lib/outcome.ts';
-import type { Clock } from '../../kernel/platform.ts';
-import { workerMiB } from '../../kernel/protocol/contracts/resources.ts';
-import type { SandboxEvent, SandboxJob } from '../../kernel/protocol/sandbox/sandbox-types.ts';
+import type { Runtime } from '../../protocol/jobs/runtimes.ts';
+import { failure, type Outcome } from '../../lib/outcome.ts';
+import type { Clock } from '../../platform/ports.ts';
+import { workerMiB } from '../../protocol/contracts/resources.ts';
+import type { SandboxEvent, SandboxJob } from '../../protocol/sandbox/sandbox-types.ts';
 
 /** The cause may have been a passing lack of memory. */
 export const engineRetryMs = 30 * 60_000;

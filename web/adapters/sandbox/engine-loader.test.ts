@@ -2,7 +2,7 @@ import { createHash } from 'node:crypto';
 import { gzipSync } from 'node:zlib';
 import { afterEach, expect, test, vi } from 'vitest';
 import { FakeFileServer } from '../../data/http/testing/fake-file-server.ts';
-import { unwrap } from '../../kernel/lib/outcome.ts';
+import { unwrap } from '../../lib/outcome.ts';
 import { EngineLoader } from './engine-loader.ts';
 
 afterEach(() => void vi.unstubAllGlobals());

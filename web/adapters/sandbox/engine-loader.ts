@@ -1,12 +1,12 @@
 // Loads the engine of a runtime other than JavaScript on first use, and holds it for as long as its
 // files can be read.
 import { StatusError } from '../../data/http/resumable-download.ts';
-import { SharedTransfers } from '../../kernel/lib/async/shared-transfers.ts';
-import type { Transfer } from '../../kernel/lib/jobs/activity.ts';
-import type { Runtime } from '../../kernel/lib/jobs/runtimes.ts';
-import { failure, success, type Outcome } from '../../kernel/lib/outcome.ts';
-import type { Cancel } from '../../kernel/platform.ts';
-import type { EngineFiles } from '../../kernel/protocol/sandbox/frame-messages.ts';
+import { SharedTransfers } from '../../lib/async/shared-transfers.ts';
+import type { Transfer } from '../../protocol/jobs/activity.ts';
+import type { Runtime } from '../../protocol/jobs/runtimes.ts';
+import { failure, success, type Outcome } from '../../lib/outcome.ts';
+import type { Cancel } from '../../platform/ports.ts';
+import type { EngineFiles } from '../../protocol/sandbox/frame-messages.ts';
 import type { EngineFile, EngineIndex, SiteEngine } from '../../data/http/engine-index.ts';
 import { EngineDownload, filesOf } from './engine-download.ts';
 

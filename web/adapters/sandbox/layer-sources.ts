@@ -1,8 +1,8 @@
 // Reads a job's layer modules before its sandbox opens. Only the relay can create URLs to import
 // from: the Worker cannot.
-import { failure, success, type Outcome } from '../../kernel/lib/outcome.ts';
-import type { SandboxHost } from '../../kernel/platform.ts';
-import type { SandboxJob } from '../../kernel/protocol/sandbox/sandbox-types.ts';
+import { failure, success, type Outcome } from '../../lib/outcome.ts';
+import type { SandboxHost } from '../../platform/ports.ts';
+import type { SandboxJob } from '../../protocol/sandbox/sandbox-types.ts';
 
 export async function layerSources(
   { modules = [], shared = [] }: SandboxJob,

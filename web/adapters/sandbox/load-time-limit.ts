@@ -1,6 +1,6 @@
 // How long a job's code may take to load. Time spent reading shared files does not count.
-import { isSharedData } from '../../kernel/protocol/jobs/job-manifest.ts';
-import type { SandboxJob } from '../../kernel/protocol/sandbox/sandbox-types.ts';
+import { isSharedData } from '../../protocol/jobs/job-manifest.ts';
+import type { SandboxJob } from '../../protocol/sandbox/sandbox-types.ts';
 
 /** An endless loop at the top of a small script is noticed within 5 s. */
 const scriptSeconds = 4;

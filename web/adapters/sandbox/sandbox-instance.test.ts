@@ -1,8 +1,8 @@
 import { beforeEach, expect, test } from 'vitest';
-import { killedWorkerMsMax } from '../../kernel/limits.ts';
-import type { HostToFrame } from '../../kernel/protocol/sandbox/frame-messages.ts';
-import { newerCodeRequest } from '../../kernel/protocol/sandbox/code-cache.ts';
-import type { SandboxEvent, SandboxJob } from '../../kernel/protocol/sandbox/sandbox-types.ts';
+import { killedWorkerMsMax } from '../../protocol/limits.ts';
+import type { HostToFrame } from '../../protocol/sandbox/frame-messages.ts';
+import { newerCodeRequest } from '../../protocol/sandbox/code-cache.ts';
+import type { SandboxEvent, SandboxJob } from '../../protocol/sandbox/sandbox-types.ts';
 import { VirtualClock } from '../../kernel/testing/virtual-clock.ts';
 import { loadTimeLimitMs } from './load-time-limit.ts';
 import {

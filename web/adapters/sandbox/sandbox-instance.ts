@@ -1,19 +1,19 @@
 // The host's side of the protocol with one sandbox frame, from loading its first job until it is killed.
-import { waitAtMost } from '../../kernel/lib/async/wait-at-most.ts';
-import { failure } from '../../kernel/lib/outcome.ts';
-import { isIsolated } from '../../kernel/lib/jobs/runtimes.ts';
+import { waitAtMost } from '../../lib/async/wait-at-most.ts';
+import { failure } from '../../lib/outcome.ts';
+import { isIsolated } from '../../protocol/jobs/runtimes.ts';
 import type {
   Cancel,
   Clock,
   LoadNextJob,
   SandboxHost,
   SandboxInstance,
-} from '../../kernel/platform.ts';
+} from '../../platform/ports.ts';
 import {
   isCodeCacheUpdate,
   isNewerCodeRequest,
   newerCodeRequest,
-} from '../../kernel/protocol/sandbox/code-cache.ts';
+} from '../../protocol/sandbox/code-cache.ts';
 import { loadTimeLimitMs } from './load-time-limit.ts';
 import {
   isPausedMessage,
@@ -28,14 +28,14 @@ import {
   type PausedMessage,
   type WorkerRequest,
   type SavedStateMessage,
-} from '../../kernel/protocol/sandbox/frame-messages.ts';
-import type { MemoryReport } from '../../kernel/protocol/sandbox/memory-use.ts';
-import { isStoppableWith } from '../../kernel/protocol/jobs/job-manifest.ts';
+} from '../../protocol/sandbox/frame-messages.ts';
+import type { MemoryReport } from '../../protocol/sandbox/memory-use.ts';
+import { isStoppableWith } from '../../protocol/jobs/job-manifest.ts';
 import type {
   SandboxEvent,
   SandboxJob,
   SavedStateChunk,
-} from '../../kernel/protocol/sandbox/sandbox-types.ts';
+} from '../../protocol/sandbox/sandbox-types.ts';
 import type { CodeCacheSlot } from './shared-code-cache.ts';
 import type { SharedProcess } from './shared-process.ts';
 import { Watchdog, type SandboxState } from './watchdog.ts';

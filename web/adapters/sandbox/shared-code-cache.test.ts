@@ -1,5 +1,5 @@
 import { beforeEach, expect, test } from 'vitest';
-import { codeCacheBytesMax } from '../../kernel/protocol/sandbox/code-cache.ts';
+import { codeCacheBytesMax } from '../../protocol/sandbox/code-cache.ts';
 import { VirtualClock } from '../../kernel/testing/virtual-clock.ts';
 import { SharedCodeCache, stallMsMax, waitMsMax } from './shared-code-cache.ts';
 

@@ -1,7 +1,7 @@
 // One code cache, as the sandboxes with its key share it. Those that load together would all compile
 // the same modules, so the first to miss one leads, and the others wait for its entries.
-import type { Cancel, Clock } from '../../kernel/platform.ts';
-import { codeCacheBytesMax } from '../../kernel/protocol/sandbox/code-cache.ts';
+import type { Cancel, Clock } from '../../platform/ports.ts';
+import { codeCacheBytesMax } from '../../protocol/sandbox/code-cache.ts';
 
 /** A leader that adds nothing for this long may be throttled, or waiting for memory. */
 export const stallMsMax = 5_000;

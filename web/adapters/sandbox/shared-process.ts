@@ -1,7 +1,7 @@
 // Chromium may run all sandbox frames of a site in one process. A Worker that never yields stops within
 // milliseconds if that process ends, but computes on for 2 s if another frame keeps it alive. Paused
 // frames must not be the ones that do while the machine's user waits.
-import type { Clock } from '../../kernel/platform.ts';
+import type { Clock } from '../../platform/ports.ts';
 
 export interface Tenant {
   /** It has been asked to pause, or to stop for good. */

@@ -1,7 +1,7 @@
 // Finds out by experiment how this browser can stop WebAssembly. A Worker holds a Web Lock while it
 // runs a hot loop that ends by itself. The page terminates it, and sees when the lock becomes free.
 import type { SpinRequest } from '../../../worker/sandbox/stop-test-worker.ts';
-import type { Clock } from '../../kernel/platform.ts';
+import type { Clock } from '../../platform/ports.ts';
 import { tabLocks } from '../storage/site-data.ts';
 import type { StopMethod } from './stoppable-code.ts';
 

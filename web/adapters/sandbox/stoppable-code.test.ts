@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { success } from '../../kernel/lib/outcome.ts';
-import type { SandboxJob } from '../../kernel/protocol/sandbox/sandbox-types.ts';
+import { success } from '../../lib/outcome.ts';
+import type { SandboxJob } from '../../protocol/sandbox/sandbox-types.ts';
 import { asStoppable, type StopMethod, type WasmPolicy } from './stoppable-code.ts';
 
 const policy = (method: StopMethod, isAllowed = true): WasmPolicy => ({

@@ -1,8 +1,8 @@
 // WebKit cannot interrupt a WebAssembly loop, not even when its frame is removed. So there a job gets
 // WebAssembly only in a form that the browser has shown it can stop, and only if the donor allows it.
-import { failure, success, type Outcome } from '../../kernel/lib/outcome.ts';
-import type { WebKitSupport } from '../../kernel/protocol/donors/offer.ts';
-import type { SandboxJob } from '../../kernel/protocol/sandbox/sandbox-types.ts';
+import { failure, success, type Outcome } from '../../lib/outcome.ts';
+import type { WebKitSupport } from '../../protocol/donors/offer.ts';
+import type { SandboxJob } from '../../protocol/sandbox/sandbox-types.ts';
 
 /** How this browser can stop WebAssembly: by itself, with termination polls, or not at all. */
 export type StopMethod = 'native' | 'polls' | 'none';

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import type { SandboxEvent } from '../../kernel/protocol/sandbox/sandbox-types.ts';
+import type { SandboxEvent } from '../../protocol/sandbox/sandbox-types.ts';
 import { VirtualClock } from '../../kernel/testing/virtual-clock.ts';
 import { Watchdog, type SandboxState } from './watchdog.ts';
 

@@ -2,9 +2,9 @@
 //
 // Running out of memory is such a crash. The rest of the part is then rerun item by item, to
 // identify the cause.
-import type { Cancel, Clock } from '../../kernel/platform.ts';
-import { flushEveryMs } from '../../kernel/protocol/sandbox/frame-messages.ts';
-import type { SandboxEvent } from '../../kernel/protocol/sandbox/sandbox-types.ts';
+import type { Cancel, Clock } from '../../platform/ports.ts';
+import { flushEveryMs } from '../../protocol/sandbox/frame-messages.ts';
+import type { SandboxEvent } from '../../protocol/sandbox/sandbox-types.ts';
 
 const pingEveryMs = 500;
 /** Used once the code should have loaded. */

@@ -1,5 +1,5 @@
 import { expect, test, vi } from 'vitest';
-import { publicNetwork } from '../../kernel/lib/identity/network-key-derivation.ts';
+import { publicNetwork } from '../../lib/identity/network-key-derivation.ts';
 import { supportOf } from './stoppable-code.ts';
 import { WebKitWasm } from './webkit-wasm.ts';
 

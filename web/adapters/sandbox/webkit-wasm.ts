@@ -1,7 +1,7 @@
 // Tracks whether a page in WebKit runs WebAssembly: the outcome of the self-test, and the donor's
 // choice in each network.
-import { publicNetwork } from '../../kernel/lib/identity/network-key-derivation.ts';
-import type { Clock } from '../../kernel/platform.ts';
+import { publicNetwork } from '../../lib/identity/network-key-derivation.ts';
+import type { Clock } from '../../platform/ports.ts';
 import { isWebKit } from '../browser/is-webkit.ts';
 import type { TextStorage } from '../profile/network-store.ts';
 import { localStorageIfAllowed } from '../storage/site-data.ts';

@@ -7,20 +7,17 @@
 //                           ^--rewind--'
 //      any of them -> dead: by kill(), or by the watchdog, after which no event follows
 import { isGecko } from '../../../worker/sandbox/is-gecko.ts';
-import { mergeSnapshots } from '../../kernel/protocol/checkpoints/merge-snapshots.ts';
-import { killedWorkerMsMax } from '../../kernel/limits.ts';
-import { failure, success, type Outcome } from '../../kernel/lib/outcome.ts';
-import type { Cancel, Clock, Sandbox } from '../../kernel/platform.ts';
-import { sandboxFramesMax } from '../../kernel/protocol/contracts/usable-cores.ts';
+import { mergeSnapshots } from '../../protocol/checkpoints/merge-snapshots.ts';
+import { killedWorkerMsMax } from '../../protocol/limits.ts';
+import { failure, success, type Outcome } from '../../lib/outcome.ts';
+import type { Cancel, Clock, Sandbox } from '../../platform/ports.ts';
+import { sandboxFramesMax } from '../../protocol/contracts/usable-cores.ts';
 import { CodeCacheStore } from './code-cache-store.ts';
 import { EngineHealth } from './engine-health.ts';
 import { layerSources } from './layer-sources.ts';
 import { asStoppable, refusalOf, supportOf, type WasmPolicy } from './stoppable-code.ts';
 import { serviceWorkers } from '../storage/site-data.ts';
-import {
-  parseFrameMessage,
-  type HostToFrame,
-} from '../../kernel/protocol/sandbox/frame-messages.ts';
+import { parseFrameMessage, type HostToFrame } from '../../protocol/sandbox/frame-messages.ts';
 import { createInstance } from './sandbox-instance.ts';
 import { SharedProcess } from './shared-process.ts';
 import { engineLoader } from './site-engines.ts';

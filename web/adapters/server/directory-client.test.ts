@@ -6,8 +6,8 @@ import {
   type ServerUnderTest,
 } from '../../../signaling/testing/server-under-test.ts';
 import { within } from '../../../signaling/testing/client.ts';
-import { groupId, makePeerId, peerId, storeId, type IdentityId } from '../../kernel/lib/ids.ts';
-import type { Clock, DirectoryJoin, DirectoryListener } from '../../kernel/platform.ts';
+import { groupId, makePeerId, peerId, storeId, type IdentityId } from '../../lib/ids.ts';
+import type { Clock, DirectoryJoin, DirectoryListener } from '../../platform/ports.ts';
 import { seededRandom } from '../../kernel/testing/seeded-random.ts';
 import { VirtualClock } from '../../kernel/testing/virtual-clock.ts';
 import { directoryUrlOf, peerDirectory, type DirectorySocket } from './directory-client.ts';

@@ -1,13 +1,13 @@
 // The Directory port over the signaling server's WebSocket
-// (web/kernel/protocol/signaling/directory.ts). Its binary messages are the relay's.
+// (web/protocol/signaling/directory.ts). Its binary messages are the relay's.
 //
 //   waiting --delay--> opening --challenge, proof--> proving --welcome--> up
 //      ^                  |                             |                 |
 //      +------------------+------- closed, refused, silent too long ------+
 import * as v from 'valibot';
-import { backoffMs } from '../../kernel/lib/async/backoff.ts';
-import { hexOf } from '../../kernel/lib/bytes/bytes.ts';
-import type { GroupId } from '../../kernel/lib/ids.ts';
+import { backoffMs } from '../../lib/async/backoff.ts';
+import { hexOf } from '../../lib/bytes/bytes.ts';
+import type { GroupId } from '../../lib/ids.ts';
 import type {
   Cancel,
   Clock,
@@ -18,22 +18,22 @@ import type {
   Random,
   TrackerListener,
   TrackerPort,
-} from '../../kernel/platform.ts';
-import { wireVersion } from '../../kernel/limits.ts';
+} from '../../platform/ports.ts';
+import { wireVersion } from '../../protocol/limits.ts';
 import {
   directoryBeatEveryMs,
   directoryFrameCharsMax,
   directoryFrameSchema,
   joinProofBytes,
   type DirectoryJoinMessage,
-} from '../../kernel/protocol/signaling/directory.ts';
+} from '../../protocol/signaling/directory.ts';
 import {
   trackerConfirmationSchema,
   trackerFrameSchema,
   trackerQueryString,
   type TrackerRequest,
-} from '../../kernel/protocol/signaling/tracker.ts';
-import { unreachable } from '../../kernel/lib/unreachable.ts';
+} from '../../protocol/signaling/tracker.ts';
+import { unreachable } from '../../lib/unreachable.ts';
 
 const frameSchema = v.variant('type', [
   directoryFrameSchema,

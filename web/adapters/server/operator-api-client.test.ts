@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
-import { identityId } from '../../kernel/lib/ids.ts';
-import { signedText } from '../../kernel/protocol/operator/deny-list.ts';
-import { denyListKind } from '../../kernel/protocol/operator/signed-lists.ts';
+import { identityId } from '../../lib/ids.ts';
+import { signedText } from '../../protocol/operator/deny-list.ts';
+import { denyListKind } from '../../protocol/operator/signed-lists.ts';
 import { createOperatorApi } from './operator-api-client.ts';
 
 const key = identityId('a'.repeat(64));

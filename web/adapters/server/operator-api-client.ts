@@ -1,10 +1,10 @@
 // A tab's client for the server's operator API: fetches the signed lists and sends abuse reports.
 import * as v from 'valibot';
-import type { IdentityId } from '../../kernel/lib/ids.ts';
-import { failure, success } from '../../kernel/lib/outcome.ts';
-import type { OperatorClient } from '../../kernel/platform.ts';
-import { parseSignedText, signedText } from '../../kernel/protocol/operator/deny-list.ts';
-import { identityIdSchema } from '../../kernel/protocol/schemas.ts';
+import type { IdentityId } from '../../lib/ids.ts';
+import { failure, success } from '../../lib/outcome.ts';
+import type { OperatorClient } from '../../platform/ports.ts';
+import { parseSignedText, signedText } from '../../protocol/operator/deny-list.ts';
+import { identityIdSchema } from '../../protocol/schemas.ts';
 import type { SiteAccess } from './site-access.ts';
 
 const responseMsMax = 15_000;

@@ -1,20 +1,20 @@
 // The operator console's client for the server's operator API (signaling/operator/operator-api.ts).
 // Only signatures are sent, never the key.
-import { hexOf } from '../../kernel/lib/bytes/bytes.ts';
-import { encodeWire } from '../../kernel/lib/encoding/wire-codec.ts';
-import type { Signer } from '../../kernel/platform.ts';
+import { hexOf } from '../../lib/bytes/bytes.ts';
+import { encodeWire } from '../../lib/encoding/wire-codec.ts';
+import type { Signer } from '../../platform/ports.ts';
 import {
   parseSignedText,
   readReport,
   signedText,
   type Report,
-} from '../../kernel/protocol/operator/deny-list.ts';
+} from '../../protocol/operator/deny-list.ts';
 import {
   proofHeader,
   requestStatement,
   type ListKind,
   type Versioned,
-} from '../../kernel/protocol/operator/signed-lists.ts';
+} from '../../protocol/operator/signed-lists.ts';
 
 const responseMsMax = 30_000;
 const refusals: Readonly<Record<number, string>> = {

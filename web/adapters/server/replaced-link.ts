@@ -1,6 +1,6 @@
 // Tells whether `lull new-link` has replaced an invite link. Its holders would otherwise wait in a
 // network that the others have left.
-import { isReplaced, isRotatable } from '../../kernel/lib/identity/rotatable-key.ts';
+import { isReplaced, isRotatable } from '../../lib/identity/rotatable-key.ts';
 import { webDigest } from '../profile/web-crypto.ts';
 import type { SiteAccess } from './site-access.ts';
 import { loadSite, type Site } from './site-config.ts';

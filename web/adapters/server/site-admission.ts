@@ -1,7 +1,7 @@
 // A private site serves only the network of its invite link.
-import { keyFingerprintOf } from '../../kernel/lib/identity/rotatable-key.ts';
-import { privateSiteMessage, replacedLinkMessage } from '../../kernel/lib/identity/invite-link.ts';
-import { networkHeader } from '../../kernel/protocol/signaling/directory.ts';
+import { keyFingerprintOf } from '../../lib/identity/rotatable-key.ts';
+import { privateSiteMessage, replacedLinkMessage } from '../../lib/identity/invite-link.ts';
+import { networkHeader } from '../../protocol/signaling/directory.ts';
 import { webDigest } from '../profile/web-crypto.ts';
 import { isLinkReplaced } from './replaced-link.ts';
 import type { SiteAccess } from './site-access.ts';

@@ -1,7 +1,7 @@
 import { expect, onTestFinished, test } from 'vitest';
 import { optionsFromEnvironment } from '../../../signaling/options-from-environment.ts';
 import { serverUnderTest } from '../../../signaling/testing/server-under-test.ts';
-import { unwrap } from '../../kernel/lib/outcome.ts';
+import { unwrap } from '../../lib/outcome.ts';
 import { loadSite } from './site-config.ts';
 
 test.each([

@@ -1,11 +1,11 @@
 // Loads the site's configuration before the kernel starts: ICE servers, operator, rates and the
 // boot document.
-import { failure, success, type Outcome } from '../../kernel/lib/outcome.ts';
-import type { KeyFingerprint } from '../../kernel/lib/identity/rotatable-key.ts';
-import { publicNetwork } from '../../kernel/lib/identity/network-key-derivation.ts';
-import type { IdentityId } from '../../kernel/lib/ids.ts';
-import { isLoopbackHostname } from '../../kernel/lib/is-loopback-hostname.ts';
-import { identityIdSchema } from '../../kernel/protocol/schemas.ts';
+import { failure, success, type Outcome } from '../../lib/outcome.ts';
+import type { KeyFingerprint } from '../../lib/identity/rotatable-key.ts';
+import { publicNetwork } from '../../lib/identity/network-key-derivation.ts';
+import type { IdentityId } from '../../lib/ids.ts';
+import { isLoopbackHostname } from '../../lib/is-loopback-hostname.ts';
+import { identityIdSchema } from '../../protocol/schemas.ts';
 import { thisPagesSite, type SiteAccess } from './site-access.ts';
 import * as v from 'valibot';
 import {
@@ -13,11 +13,11 @@ import {
   flatBilling,
   ratesSchema,
   type Billing,
-} from '../../kernel/protocol/operator/price-schema.ts';
+} from '../../protocol/operator/price-schema.ts';
 import {
   siteDescriptionSchema,
   type SiteDescription,
-} from '../../kernel/protocol/operator/site-description.ts';
+} from '../../protocol/operator/site-description.ts';
 
 const configSchema = v.object({
   siteVersion: v.string(),

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { wireVersion } from '../../kernel/limits.ts';
+import { wireVersion } from '../../protocol/limits.ts';
 import { hasOtherWireVersion } from './site-upgrade.ts';
 
 test.each([

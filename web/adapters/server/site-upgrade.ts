@@ -1,5 +1,5 @@
 import * as v from 'valibot';
-import { wireVersion } from '../../kernel/limits.ts';
+import { wireVersion } from '../../protocol/limits.ts';
 import type { SiteAccess } from './site-access.ts';
 
 /** Only this field is read, because a later release may change the others. */

@@ -1,7 +1,7 @@
 import 'fake-indexeddb/auto';
 import { deleteDB, openDB } from 'idb';
 import { expect, onTestFinished, test, vi } from 'vitest';
-import type { Storage } from '../../kernel/platform.ts';
+import type { Storage } from '../../platform/ports.ts';
 import { seededRandom } from '../../kernel/testing/seeded-random.ts';
 import { storageContract } from '../../kernel/testing/storage-contract.ts';
 import { vitestSuite } from '../../kernel/testing/vitest-suite.ts';

@@ -10,10 +10,10 @@
 // A tab that takes the store from a suspended one fences that off: the mutex table then has the
 // former writer's term as a numeric key, and each write fails if its own term is there.
 import { deleteDB, openDB, type DBSchema, type IDBPDatabase, type IDBPObjectStore } from 'idb';
-import { backoffMs } from '../../kernel/lib/async/backoff.ts';
-import { hexOf } from '../../kernel/lib/bytes/bytes.ts';
-import { isHex32, storeId, type StoreId } from '../../kernel/lib/ids.ts';
-import { failure, success, type Fault, type Outcome } from '../../kernel/lib/outcome.ts';
+import { backoffMs } from '../../lib/async/backoff.ts';
+import { hexOf } from '../../lib/bytes/bytes.ts';
+import { isHex32, storeId, type StoreId } from '../../lib/ids.ts';
+import { failure, success, type Fault, type Outcome } from '../../lib/outcome.ts';
 import { databases, isSiteDataBlocked } from './site-data.ts';
 import { StallWatchdog } from './stall-watchdog.ts';
 import {
@@ -22,7 +22,7 @@ import {
   type Storage,
   type Table,
   type WriteOp,
-} from '../../kernel/platform.ts';
+} from '../../platform/ports.ts';
 
 type Schema = DBSchema & Record<Table, { key: string | number; value: unknown }>;
 type Database = IDBPDatabase<Schema>;

@@ -1,7 +1,7 @@
 // Validates and classifies the messages that the PeerServer forwards. They are untrusted, so only
 // what an honest tab would send is accepted.
 import * as v from 'valibot';
-import { isPeerId, peerId, type PeerId } from '../../kernel/lib/ids.ts';
+import { isPeerId, peerId, type PeerId } from '../../lib/ids.ts';
 
 export type SignalingMessage =
   /** From the server itself. */

@@ -1,6 +1,6 @@
 // Classifies a connection's route from its selected ICE candidate pair, and diagnoses why no pair
 // worked.
-import type { LinkRoute, Obstacle } from '../../kernel/protocol/contracts/network.ts';
+import type { LinkRoute, Obstacle } from '../../protocol/contracts/network.ts';
 
 interface Candidate {
   readonly candidateType?: string;

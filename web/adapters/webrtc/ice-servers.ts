@@ -1,8 +1,8 @@
 // The STUN and TURN servers for new connections. TURN credentials expire, so they are renewed
 // before a dial.
 import * as v from 'valibot';
-import { waitAtMost } from '../../kernel/lib/async/wait-at-most.ts';
-import type { Clock, Platform } from '../../kernel/platform.ts';
+import { waitAtMost } from '../../lib/async/wait-at-most.ts';
+import type { Clock, Platform } from '../../platform/ports.ts';
 import type { SiteAccess } from '../server/site-access.ts';
 
 /**

@@ -1,6 +1,6 @@
 // Chromium neither freezes a tab nor lets its machine sleep while the tab has an open data channel.
 // A WebSocket does not count, so a tab whose links are all relayed connects to itself instead.
-import type { Cancel } from '../../kernel/platform.ts';
+import type { Cancel } from '../../platform/ports.ts';
 
 /** Without ICE servers, so that nothing leaves the machine. */
 export function openLoopbackConnection(): Cancel {

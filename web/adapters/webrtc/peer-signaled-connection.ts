@@ -1,10 +1,10 @@
 // An RTCPeerConnection whose offer and answer are forwarded by other members, without PeerJS and
 // its server. Each description includes all its candidates (no trickle ICE), so one message each
 // way is enough.
-import { hexOf } from '../../kernel/lib/bytes/bytes.ts';
-import { failure, success, type Outcome } from '../../kernel/lib/outcome.ts';
-import { offerCharsMax } from '../../kernel/limits.ts';
-import type { Clock, Random } from '../../kernel/platform.ts';
+import { hexOf } from '../../lib/bytes/bytes.ts';
+import { failure, success, type Outcome } from '../../lib/outcome.ts';
+import { offerCharsMax } from '../../protocol/limits.ts';
+import type { Clock, Random } from '../../platform/ports.ts';
 import type { RtcConnection } from './rtc-link.ts';
 
 const controlLabel = 'lull-control';

@@ -1,6 +1,6 @@
 // The real PeerJS on fake sockets. e2e/specs/network/adapters.spec.ts tests links, in a browser.
 import { expect, onTestFinished, test, vi } from 'vitest';
-import { peerId } from '../../kernel/lib/ids.ts';
+import { peerId } from '../../lib/ids.ts';
 import { seededRandom } from '../../kernel/testing/seeded-random.ts';
 import { VirtualClock } from '../../kernel/testing/virtual-clock.ts';
 

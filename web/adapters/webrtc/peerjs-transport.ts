@@ -7,14 +7,14 @@
 //
 // Links stay open while the server is down, and the connection to it is retried with backoff.
 import type { DataConnection, Peer } from 'peerjs';
-import { backoffMs } from '../../kernel/lib/async/backoff.ts';
-import { evictOldest } from '../../kernel/lib/collections/evict-oldest.ts';
-import { isPeerId, peerId, type PeerId } from '../../kernel/lib/ids.ts';
-import { waitAtMost } from '../../kernel/lib/async/wait-at-most.ts';
-import { failure, success, type Outcome } from '../../kernel/lib/outcome.ts';
-import { connectTimeoutMs } from '../../kernel/limits.ts';
-import type { Cancel, Clock, Link, Platform, Random, Transport } from '../../kernel/platform.ts';
-import type { Obstacle } from '../../kernel/protocol/contracts/network.ts';
+import { backoffMs } from '../../lib/async/backoff.ts';
+import { evictOldest } from '../../lib/collections/evict-oldest.ts';
+import { isPeerId, peerId, type PeerId } from '../../lib/ids.ts';
+import { waitAtMost } from '../../lib/async/wait-at-most.ts';
+import { failure, success, type Outcome } from '../../lib/outcome.ts';
+import { connectTimeoutMs } from '../../protocol/limits.ts';
+import type { Cancel, Clock, Link, Platform, Random, Transport } from '../../platform/ports.ts';
+import type { Obstacle } from '../../protocol/contracts/network.ts';
 import { obstacleOf } from './ice-route.ts';
 import type { IceServers } from './ice-servers.ts';
 import { classifySignalingMessage } from './classify-signaling-message.ts';

@@ -1,6 +1,6 @@
 // The Channel port on an RTCDataChannel. It avoids two browser pitfalls: a channel with more than
 // 16 MiB buffered is closed, and messages that arrive before there is a listener are lost.
-import type { Channel } from '../../kernel/platform.ts';
+import type { Channel } from '../../platform/ports.ts';
 
 /** The largest message that Chromium sends. */
 const messageBytesCap = 256 * 1024;

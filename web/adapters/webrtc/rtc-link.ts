@@ -1,11 +1,11 @@
 // The Link port on two channels of one RTCPeerConnection, however it was signaled.
 //
 //   PendingLink: waiting for both channels  --- both open: RtcLink ---  closed, or timed out: a fault
-import type { PeerId } from '../../kernel/lib/ids.ts';
-import { failure, success, type Outcome } from '../../kernel/lib/outcome.ts';
-import { connectTimeoutMs } from '../../kernel/limits.ts';
-import type { Cancel, Clock, Link } from '../../kernel/platform.ts';
-import type { LinkRoute } from '../../kernel/protocol/contracts/network.ts';
+import type { PeerId } from '../../lib/ids.ts';
+import { failure, success, type Outcome } from '../../lib/outcome.ts';
+import { connectTimeoutMs } from '../../protocol/limits.ts';
+import type { Cancel, Clock, Link } from '../../platform/ports.ts';
+import type { LinkRoute } from '../../protocol/contracts/network.ts';
 import { routeOf } from './ice-route.ts';
 import { RtcChannel } from './rtc-channel.ts';
 import { bindingOf } from './sdp-binding.ts';

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { hexOf } from '../../kernel/lib/bytes/bytes.ts';
+import { hexOf } from '../../lib/bytes/bytes.ts';
 import { bindingOf, fingerprintOf } from './sdp-binding.ts';
 
 const line = (byte: string, hash = 'sha-256') =>

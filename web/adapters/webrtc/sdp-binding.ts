@@ -1,6 +1,6 @@
 // Channel binding: ties an identity proof to one link, using the fingerprints of both DTLS
 // certificates.
-import { concatBytes, bytesOfHex } from '../../kernel/lib/bytes/bytes.ts';
+import { concatBytes, bytesOfHex } from '../../lib/bytes/bytes.ts';
 
 /**
  * The SHA-256 fingerprint in a session description: 32 bytes. Undefined unless there is exactly

@@ -3,10 +3,10 @@ import type { Codec } from '../../../worker/codec/codec-worker.ts';
 import type { CodingMethod } from '../../../worker/codec/erasure-coder.ts';
 import { packPage, type PackedPage } from '../../../worker/codec/pack-item-pages.ts';
 import type { Tables } from '../../../worker/codec/tables-worker.ts';
-import { inspectValue } from '../../kernel/lib/encoding/inspect-value.ts';
-import { isBuffer } from '../../kernel/lib/encoding/node-buffers.ts';
-import type { LineCount, LineScanState } from '../../kernel/lib/encoding/line-count.ts';
-import type { Clock, Coder } from '../../kernel/platform.ts';
+import { inspectValue } from '../../lib/encoding/inspect-value.ts';
+import { isBuffer } from '../../lib/encoding/node-buffers.ts';
+import type { LineCount, LineScanState } from '../../lib/encoding/line-count.ts';
+import type { Clock, Coder } from '../../platform/ports.ts';
 import { workerCalls } from './worker-calls.ts';
 import { workerCoder } from './worker-erasure-coder.ts';
 

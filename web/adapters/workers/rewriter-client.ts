@@ -2,7 +2,7 @@
 // so results are cached in IndexedDB.
 import { proxy, wrap } from 'comlink';
 import { openDB, type DBSchema } from 'idb';
-import { hexOf } from '../../kernel/lib/bytes/bytes.ts';
+import { hexOf } from '../../lib/bytes/bytes.ts';
 import type { Rewriter, RewriteResult } from '../../../worker/rewriter/rewriter-worker.ts';
 // The URL changes with the rewriter and with Binaryen, so it serves as the cache's version.
 // oxlint-disable-next-line import/default -- Vite gives it one

@@ -1,8 +1,8 @@
 // Comlink calls to one of our own Workers. Each has a timeout, because a call to a dead Worker
 // never settles.
 import { wrap, type Remote } from 'comlink';
-import { FaultError } from '../../kernel/lib/outcome.ts';
-import type { Clock } from '../../kernel/platform.ts';
+import { FaultError } from '../../lib/outcome.ts';
+import type { Clock } from '../../platform/ports.ts';
 
 export interface WorkerCalls<Methods> {
   /**

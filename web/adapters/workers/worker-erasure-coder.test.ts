@@ -6,7 +6,7 @@ import type { Codec } from '../../../worker/codec/codec-worker.ts';
 import { ErasureCoder, type CodingTask } from '../../../worker/codec/erasure-coder.ts';
 import { coderContract } from '../../kernel/testing/coder-contract.ts';
 import { vitestSuite } from '../../kernel/testing/vitest-suite.ts';
-import { FaultError } from '../../kernel/lib/outcome.ts';
+import { FaultError } from '../../lib/outcome.ts';
 import { workerCoder } from './worker-erasure-coder.ts';
 
 /**

@@ -3,11 +3,11 @@
 // used for the next call.
 import { transfer } from 'comlink';
 import type { CodingResult, CodingTask } from '../../../worker/codec/erasure-coder.ts';
-import { dataSlices, sliceBytes } from '../../kernel/lib/erasure/split-join-slices.ts';
-import { FaultError } from '../../kernel/lib/outcome.ts';
-import { checkCode } from '../../kernel/lib/erasure/matrix.ts';
-import { recoveryOf } from '../../kernel/lib/erasure/scalar-coder.ts';
-import type { Coder } from '../../kernel/platform.ts';
+import { dataSlices, sliceBytes } from '../../lib/erasure/split-join-slices.ts';
+import { FaultError } from '../../lib/outcome.ts';
+import { checkCode } from '../../lib/erasure/matrix.ts';
+import { recoveryOf } from '../../lib/erasure/scalar-coder.ts';
+import type { Coder } from '../../platform/ports.ts';
 
 /** The Worker's codec, or one in the same thread. */
 interface SliceCoder {

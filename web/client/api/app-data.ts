@@ -1,5 +1,5 @@
 // What the methods of an app take and return.
-import type { Layer } from '../../kernel/lib/jobs/syscall-layer-types.ts';
+import type { Layer } from '../../protocol/jobs/syscall-layer-types.ts';
 import type { ObjectRef } from './data.ts';
 
 /** The context of a call. The clock and random numbers are the same on every replica. */

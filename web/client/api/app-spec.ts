@@ -1,7 +1,7 @@
 // Every option of an app: its type, its bounds, its description and its flag.
 import * as v from 'valibot';
-import { memoryMiBMax } from '../../kernel/limits.ts';
-import { appMembersMax, callMsMax } from '../../kernel/protocol/app-schemas.ts';
+import { memoryMiBMax } from '../../protocol/limits.ts';
+import { appMembersMax, callMsMax } from '../../protocol/app-schemas.ts';
 import { filesByName, type SharedData } from './data.ts';
 import { jobOptions, type JobSpec } from './job-spec.ts';
 import type { LayerSpec } from './layer-spec.ts';

@@ -1,6 +1,6 @@
 // Types and schemas of the data that a job or an app takes: inputs, files and code.
 import * as v from 'valibot';
-import type { ObjectId } from '../../kernel/lib/ids.ts';
+import type { ObjectId } from '../../lib/ids.ts';
 import type { TableOptions } from '../../data/text/table/options.ts';
 import { isObject, type OptionDomain } from './option.ts';
 

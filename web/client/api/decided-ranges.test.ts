@@ -2,7 +2,7 @@ import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import type { Span } from './types.ts';
 import { decidedRanges, decidedRows, failedRanges } from './decided-ranges.ts';
-import { countItems, subtract } from '../../kernel/lib/collections/range-list.ts';
+import { countItems, subtract } from '../../lib/collections/range-list.ts';
 
 const spans: Span[] = [
   { range: [0, 10], state: 'committed', by: 'a' },

@@ -1,6 +1,6 @@
 // Range arithmetic over a job's decided (committed or failed) items.
 import type { Span } from './types.ts';
-import { takeFirst } from '../../kernel/lib/collections/range-list.ts';
+import { takeFirst } from '../../lib/collections/range-list.ts';
 
 type Range = Span['range'];
 

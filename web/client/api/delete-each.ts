@@ -1,4 +1,4 @@
-import { forEachConcurrently } from '../../kernel/lib/async/for-each-concurrently.ts';
+import { forEachConcurrently } from '../../lib/async/for-each-concurrently.ts';
 
 const concurrentDeletionsMax = 8;
 

@@ -1,5 +1,5 @@
 // A donor's limits as options, with their command-line flags.
-import { limitsSchema, type Limits } from '../../kernel/protocol/contracts/resources.ts';
+import { limitsSchema, type Limits } from '../../protocol/contracts/resources.ts';
 import { parseNumber, type Flag, type Option, type OptionsOf } from './option.ts';
 
 const limit = (name: keyof Limits, expected: string, description: string, flag: Flag): Option => ({

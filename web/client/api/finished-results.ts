@@ -1,7 +1,7 @@
 import type { Job, Result, Span } from './types.ts';
-import { estimateBytes } from '../../kernel/lib/encoding/estimate-bytes.ts';
+import { estimateBytes } from '../../lib/encoding/estimate-bytes.ts';
 import { decidedRanges } from './decided-ranges.ts';
-import { countItems } from '../../kernel/lib/collections/range-list.ts';
+import { countItems } from '../../lib/collections/range-list.ts';
 import { pageItemsMax } from './method.ts';
 
 /** A page arrives whole, so this bounds both its memory and the wait for it. */

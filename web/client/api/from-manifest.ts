@@ -1,9 +1,9 @@
 // The inverse of sdk/submit/to-manifest.ts: the options that would submit a stored job again.
 import { usesCheckpoints } from '../../data/text/code/uses-checkpoints.ts';
 import { localSettings } from '../../data/values/local-settings.ts';
-import { itemMsDefault, jobItemsMax, jobLifeMsDefault } from '../../kernel/limits.ts';
-import type { JobSummary } from '../../kernel/protocol/contracts/ledger.ts';
-import { hasCheckpoints } from '../../kernel/protocol/jobs/job-manifest.ts';
+import { itemMsDefault, jobItemsMax, jobLifeMsDefault } from '../../protocol/limits.ts';
+import type { JobSummary } from '../../protocol/contracts/ledger.ts';
+import { hasCheckpoints } from '../../protocol/jobs/job-manifest.ts';
 import { defaultRedundancy } from './job-spec.ts';
 import { descriptorOf } from './runtimes.ts';
 import type { JobSpec } from './types.ts';

@@ -2,8 +2,8 @@
 // Only ever add to the files in golden/.
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { expect, test } from 'vitest';
-import { hexOf } from '../../kernel/lib/bytes/bytes.ts';
-import { jobId } from '../../kernel/lib/ids.ts';
+import { hexOf } from '../../lib/bytes/bytes.ts';
+import { jobId } from '../../lib/ids.ts';
 import { TestGroup } from '../../kernel/testing/test-group.ts';
 import { lullOf } from '../sdk/testing/lull-of.ts';
 import type { JobSpec } from './types.ts';

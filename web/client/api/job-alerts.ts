@@ -2,14 +2,14 @@
 // ended, or has stalled. The stall monitor finds the cause of a wait; this decides when it is news.
 import { describeActivity } from '../../data/text/describe-activity.ts';
 import { count, plural } from '../../data/text/format.ts';
-import { backoffMs } from '../../kernel/lib/async/backoff.ts';
-import { evictOldest } from '../../kernel/lib/collections/evict-oldest.ts';
-import type { JobActivity } from '../../kernel/lib/jobs/activity.ts';
-import { doneCount, totalCount, type ItemCounts } from '../../kernel/lib/jobs/item-counts.ts';
-import { hasEnded } from '../../kernel/lib/jobs/terminal-states.ts';
-import { jobsMax } from '../../kernel/limits.ts';
-import type { JobSummary } from '../../kernel/protocol/contracts/ledger.ts';
-import { constraintsOf } from '../../kernel/protocol/donors/job-exclusions.ts';
+import { backoffMs } from '../../lib/async/backoff.ts';
+import { evictOldest } from '../../lib/collections/evict-oldest.ts';
+import type { JobActivity } from '../../protocol/jobs/activity.ts';
+import { doneCount, totalCount, type ItemCounts } from '../../protocol/jobs/item-counts.ts';
+import { hasEnded } from '../../protocol/jobs/terminal-states.ts';
+import { jobsMax } from '../../protocol/limits.ts';
+import type { JobSummary } from '../../protocol/contracts/ledger.ts';
+import { constraintsOf } from '../../protocol/donors/job-exclusions.ts';
 
 /** Each further stall of a job must last twice as long, because some donors come and go all day. */
 const stallMs = { first: 60_000, max: 3_600_000 };

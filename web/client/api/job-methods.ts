@@ -1,6 +1,6 @@
 // The methods of a job that every front end forwards. /sdk.js includes this table, so it holds only
 // plain data.
-import type { LocalSettings } from '../../kernel/lib/jobs/local-settings-types.ts';
+import type { LocalSettings } from '../../protocol/jobs/local-settings-types.ts';
 import type { LayerSpec } from './layer-spec.ts';
 import type { TableCell } from '../../data/values/table-cell.ts';
 import type { JobTiming } from '../../data/timing/time-uses.ts';

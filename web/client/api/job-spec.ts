@@ -1,11 +1,11 @@
 // Every option of a job: its type, its bounds, its description, its flag and its field.
 import * as v from 'valibot';
-import { purposeLinkCharsMax, purposeLinkForm } from '../../kernel/lib/jobs/validate-purpose.ts';
-import { closeMax, closeMin } from '../../kernel/lib/verification/rounded-values.ts';
-import { runtimes } from '../../kernel/lib/jobs/runtimes.ts';
+import { purposeLinkCharsMax, purposeLinkForm } from '../../protocol/jobs/validate-purpose.ts';
+import { closeMax, closeMin } from '../../protocol/verification/rounded-values.ts';
+import { runtimes } from '../../protocol/jobs/runtimes.ts';
 import { isLocale, isTimeZone } from '../../data/values/local-settings.ts';
-import * as limits from '../../kernel/limits.ts';
-import { layersMax } from '../../kernel/protocol/jobs/layers.ts';
+import * as limits from '../../protocol/limits.ts';
+import { layersMax } from '../../protocol/jobs/layers.ts';
 import {
   code,
   dataSchema,

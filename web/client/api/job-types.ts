@@ -1,9 +1,9 @@
 // The public types of a job's handle.
 import type { JobMethods } from './job-methods.ts';
-import type { IdentityId, JobId } from '../../kernel/lib/ids.ts';
+import type { IdentityId, JobId } from '../../lib/ids.ts';
 import type { AutoClosing } from './disposable.ts';
 import type { ItemFailure, Result } from './result-types.ts';
-import type { JobActivity } from '../../kernel/lib/jobs/activity.ts';
+import type { JobActivity } from '../../protocol/jobs/activity.ts';
 
 export type JobState =
   | 'uploading'

@@ -1,8 +1,8 @@
 // Layers as a submitter writes them. Sets and inline modules are resolved before the job is signed
 // (sdk/spec/resolve-layers.ts).
 import * as v from 'valibot';
-import type { Layer, LayerOptions } from '../../kernel/lib/jobs/syscall-layer-types.ts';
-import { layerSchema, layersMax, moduleLayerSchema } from '../../kernel/protocol/jobs/layers.ts';
+import type { Layer, LayerOptions } from '../../protocol/jobs/syscall-layer-types.ts';
+import { layerSchema, layersMax, moduleLayerSchema } from '../../protocol/jobs/layers.ts';
 
 export type LayerSpec =
   | Layer

@@ -5,8 +5,8 @@ import type { FixedInputs, InputsOf, ItemOf, UntypedInputs } from './input-types
 import type { JobSpec } from './job-spec.ts';
 import type { Apps } from './app-types.ts';
 import type { FileAccess } from '../../data/values/wasi/file-access.ts';
-import type { IdentityId, PeerId } from '../../kernel/lib/ids.ts';
-import type { Limits } from '../../kernel/protocol/contracts/resources.ts';
+import type { IdentityId, PeerId } from '../../lib/ids.ts';
+import type { Limits } from '../../protocol/contracts/resources.ts';
 import type { Usage, UsageOptions } from './usage-types.ts';
 import type { Job } from './job-types.ts';
 import type { Task } from './task-types.ts';

@@ -1,9 +1,9 @@
 // The results of `peers()`, `groups()` and `metrics()`.
-import type { IdentityId, PeerId } from '../../kernel/lib/ids.ts';
-import type { MemberState } from '../../kernel/protocol/contracts/groups.ts';
-import type { Member } from '../../kernel/protocol/contracts/membership.ts';
-import type { ResourceState } from '../../kernel/protocol/contracts/resources.ts';
-import type { Running } from '../../kernel/protocol/contracts/executor.ts';
+import type { IdentityId, PeerId } from '../../lib/ids.ts';
+import type { MemberState } from '../../protocol/contracts/groups.ts';
+import type { Member } from '../../protocol/contracts/membership.ts';
+import type { ResourceState } from '../../protocol/contracts/resources.ts';
+import type { Running } from '../../protocol/contracts/executor.ts';
 import type { Constraint } from './status-types.ts';
 
 export interface PeerInfo extends Member {

@@ -1,7 +1,7 @@
 // Option descriptors and their validation. The OpenAPI description, the command-line flags, the
 // form's fields and Python's lists are also derived from tables of these.
 import * as v from 'valibot';
-import { unknownNameMessage } from '../../kernel/lib/unknown-names.ts';
+import { unknownNameMessage } from '../../lib/unknown-names.ts';
 
 export interface Flag {
   /** Such as `--priority <n>`. Without a placeholder, the flag sets the option to true. */

@@ -1,5 +1,5 @@
 // The result of `job.overview()`.
-import type { IdentityId } from '../../kernel/lib/ids.ts';
+import type { IdentityId } from '../../lib/ids.ts';
 
 /** Items [first, end) of the job that are all in the same state. */
 export interface Span {

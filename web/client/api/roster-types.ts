@@ -1,5 +1,5 @@
 // The public types of the roster, which lists the machines of the whole network.
-import type { PeerState } from '../../kernel/protocol/donors/peer-state.ts';
+import type { PeerState } from '../../protocol/donors/peer-state.ts';
 
 /** A browser profile with all its tabs, a store node, or a running script. */
 export interface MachineInfo {

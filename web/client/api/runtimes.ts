@@ -1,6 +1,6 @@
 // What the API and its front ends need to know about each runtime. The engines themselves are in
 // worker/engines.
-import { defaultRuntime, type Runtime } from '../../kernel/lib/jobs/runtimes.ts';
+import { defaultRuntime, type Runtime } from '../../protocol/jobs/runtimes.ts';
 
 export { defaultRuntime, type Runtime };
 

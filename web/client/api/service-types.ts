@@ -1,6 +1,6 @@
 // The part of the public API that lists, requests and registers services by their URIs.
-import type { IdentityId, PeerId } from '../../kernel/lib/ids.ts';
-import type { RequestVerb } from '../../kernel/protocol/transport/request-verbs.ts';
+import type { IdentityId, PeerId } from '../../lib/ids.ts';
+import type { RequestVerb } from '../../protocol/transport/request-verbs.ts';
 import type { AutoClosing } from './disposable.ts';
 import type { PeerInfo } from './network-types.ts';
 import type { Roster } from './roster-types.ts';

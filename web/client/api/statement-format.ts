@@ -1,5 +1,5 @@
 // Formats a usage statement, for the dashboard and the command line.
-import { resources } from '../../kernel/lib/usage/resource-usage.ts';
+import { resources } from '../../protocol/usage/resource-usage.ts';
 import type { Amounts, Usage, UsageRow } from './usage-types.ts';
 import { csvLine } from '../../data/text/csv/write-csv.ts';
 import { bytes, count, duration, formatSignificant, plural } from '../../data/text/format.ts';

@@ -1,5 +1,5 @@
 // The result of `job.status()`.
-import type { IdentityId, PeerId } from '../../kernel/lib/ids.ts';
+import type { IdentityId, PeerId } from '../../lib/ids.ts';
 
 /** What one member of the group is doing for a job. */
 export interface MemberStatus {

@@ -1,7 +1,7 @@
 // Bundles a module twice: to find out which files and shims it needs, and then with them.
 import { basename, dirname, join } from './paths.ts';
 import type { Plugin } from './plugin.ts';
-import { codeBytesMax } from '../../kernel/limits.ts';
+import { codeBytesMax } from '../../protocol/limits.ts';
 import { argumentsFunction } from '../../data/text/code/task-passing.ts';
 import { badInput } from '../sdk/errors.ts';
 import { AssetCollector } from './asset-collector.ts';

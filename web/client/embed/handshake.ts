@@ -1,7 +1,7 @@
 // The handshake with the embedding page. Its origin is taken only from MessageEvent.origin, which
 // the browser sets.
 import { portVersion, type WindowMessage } from '../sdk/remote/port-protocol.ts';
-import { isHex64 } from '../../kernel/lib/ids.ts';
+import { isHex64 } from '../../lib/ids.ts';
 
 export interface Embedder {
   readonly origin: string;

@@ -1,9 +1,9 @@
 // Tests the host with the SDK's client over an in-memory port, on real kernels.
 import { getEventListeners } from 'node:events';
 import { afterEach, describe, expect, it, vi } from 'vitest';
-import { failure, unwrap } from '../../kernel/lib/outcome.ts';
-import { blocksContract } from '../../kernel/protocol/contracts/blocks.ts';
-import { ledgerContract } from '../../kernel/protocol/contracts/ledger.ts';
+import { failure, unwrap } from '../../lib/outcome.ts';
+import { blocksContract } from '../../protocol/contracts/blocks.ts';
+import { ledgerContract } from '../../protocol/contracts/ledger.ts';
 import { TestGroup, type TestPeer } from '../../kernel/testing/test-group.ts';
 import { runReduce } from '../sdk/remote/reduce-worker.ts';
 import { createPortConnection } from '../sdk/remote/remote-net.ts';

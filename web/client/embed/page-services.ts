@@ -1,7 +1,7 @@
 // The services that the page behind a port has registered. Forwards their requests to it, and
 // removes them when it disconnects.
-import type { Clock } from '../../kernel/platform.ts';
-import type { UserRequest } from '../../kernel/protocol/contracts/kernel.ts';
+import type { Clock } from '../../platform/ports.ts';
+import type { UserRequest } from '../../protocol/contracts/kernel.ts';
 import { LullError } from '../sdk/errors.ts';
 import type { ToPage } from '../sdk/remote/port-protocol.ts';
 import type { HandlerReply, ServiceBackend } from '../sdk/services/service-backend.ts';

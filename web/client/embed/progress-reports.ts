@@ -1,8 +1,8 @@
 // Reports the progress of one job to an embedding page, which may be anybody's. The page gets
 // counts only, and can ask for nothing else.
-import { jobId } from '../../kernel/lib/ids.ts';
-import { doneCount, totalCount } from '../../kernel/lib/jobs/item-counts.ts';
-import { hasEnded } from '../../kernel/lib/jobs/terminal-states.ts';
+import { jobId } from '../../lib/ids.ts';
+import { doneCount, totalCount } from '../../protocol/jobs/item-counts.ts';
+import { hasEnded } from '../../protocol/jobs/terminal-states.ts';
 import type { Job, Lull } from '../api/types.ts';
 import type { KernelHost } from '../sdk/host/kernel-host.ts';
 import { goneReason } from '../sdk/release/removal.ts';

@@ -12,13 +12,13 @@ import {
   peerIdSchema,
   positive,
   text,
-} from '../../kernel/protocol/schemas.ts';
+} from '../../protocol/schemas.ts';
 import { netMethods, resultsPerPullMax, valuesPerMessageMax } from '../sdk/remote/port-protocol.ts';
-import { callTimeoutMsMax, codeBytesMax, userValueBytesMax } from '../../kernel/limits.ts';
+import { callTimeoutMsMax, codeBytesMax, userValueBytesMax } from '../../protocol/limits.ts';
 import { badInput } from '../sdk/errors.ts';
-import { publicResourcesSchema } from '../../kernel/protocol/contracts/kernel.ts';
-import { requestVerbs } from '../../kernel/protocol/transport/request-verbs.ts';
-import { uriCharsMax } from '../../kernel/protocol/transport/uri.ts';
+import { publicResourcesSchema } from '../../protocol/contracts/kernel.ts';
+import { requestVerbs } from '../../protocol/transport/request-verbs.ts';
+import { uriCharsMax } from '../../protocol/transport/uri.ts';
 import { handlerCodes, handlerMessageCharsMax } from '../sdk/services/service-backend.ts';
 
 const id = positive;

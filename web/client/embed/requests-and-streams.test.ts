@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { estimateBytes } from '../../kernel/lib/encoding/estimate-bytes.ts';
+import { estimateBytes } from '../../lib/encoding/estimate-bytes.ts';
 import { VirtualClock } from '../../kernel/testing/virtual-clock.ts';
 import type { Result } from '../api/types.ts';
 import { portVersion } from '../sdk/remote/port-protocol.ts';

@@ -1,9 +1,9 @@
 // Streams a job's results to an embedding page in batches, with backpressure: it reads at most one
 // result ahead.
-import { estimateBytes } from '../../kernel/lib/encoding/estimate-bytes.ts';
-import type { Clock } from '../../kernel/platform.ts';
+import { estimateBytes } from '../../lib/encoding/estimate-bytes.ts';
+import type { Clock } from '../../platform/ports.ts';
 import type { Result } from '../api/types.ts';
-import { waitAtMost } from '../../kernel/lib/async/wait-at-most.ts';
+import { waitAtMost } from '../../lib/async/wait-at-most.ts';
 
 /** The target size of a batch. A single value may be larger. */
 const bytesPerMessage = 1024 * 1024;

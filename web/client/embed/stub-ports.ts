@@ -1,7 +1,7 @@
 // Stub Machine and Sandbox ports for an embedded kernel, which never donates and learns nothing
 // about the machine or its user.
-import { failure } from '../../kernel/lib/outcome.ts';
-import type { Machine, Sandbox } from '../../kernel/platform.ts';
+import { failure } from '../../lib/outcome.ts';
+import type { Machine, Sandbox } from '../../platform/ports.ts';
 
 export const stubMachine: Machine = {
   cores: 1,

@@ -3,7 +3,7 @@
 import type { Net } from '../api/connection-types.ts';
 import type { Job, JobSpec } from '../api/types.ts';
 import type { LocalDonors } from './local-donors.ts';
-import { isWaitingFor } from '../../kernel/lib/jobs/activity.ts';
+import { isWaitingFor } from '../../protocol/jobs/activity.ts';
 
 const pollIntervalMs = 1_000;
 

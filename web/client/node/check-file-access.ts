@@ -5,7 +5,7 @@ import { dirname, join, resolve, sep } from 'node:path';
 import * as v from 'valibot';
 import type { ItemFile } from '../../data/values/wasi/expand-command.ts';
 import { isHiddenName, missingFilesMax } from '../../data/values/wasi/file-access.ts';
-import { sharedFoldersMax } from '../../kernel/limits.ts';
+import { sharedFoldersMax } from '../../protocol/limits.ts';
 import type { Result } from '../api/types.ts';
 
 const pathSchema = v.pipe(v.string(), v.maxLength(8_192));

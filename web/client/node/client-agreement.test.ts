@@ -2,7 +2,7 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { sized } from '../../../e2e/harness/soak-size.ts';
-import { undecidedCount } from '../../kernel/lib/jobs/item-counts.ts';
+import { undecidedCount } from '../../protocol/jobs/item-counts.ts';
 import type { Job, Lull, Result } from '../api/types.ts';
 import { valuesPerMessageMax } from '../sdk/remote/port-protocol.ts';
 import { RunningNetwork } from './testing/running-network.ts';

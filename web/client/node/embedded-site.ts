@@ -3,7 +3,7 @@
 import { randomBytes } from 'node:crypto';
 import { optionsFromEnvironment } from '../../../signaling/options-from-environment.ts';
 import { startServer } from '../../../signaling/server.ts';
-import { networkKeyBytes } from '../../kernel/lib/identity/invite-link.ts';
+import { networkKeyBytes } from '../../lib/identity/invite-link.ts';
 import { builtFile } from './built-files.ts';
 import { cacheFolder, type Environment } from './folders.ts';
 import { isOffline } from './offline.ts';

@@ -4,10 +4,10 @@ import { describe, expect, test } from 'vitest';
 import { JobArgs } from '../../../worker/item/item-args.ts';
 import { formatInline, formatMultiline } from '../../data/text/format.ts';
 import { decodeValue } from '../../data/values/decode-value.ts';
-import { encodedPythonValue } from '../../kernel/lib/encoding/encoded-python-value.ts';
-import { estimateBytes } from '../../kernel/lib/encoding/estimate-bytes.ts';
-import { filesIn } from '../../kernel/lib/encoding/file-values.ts';
-import { encodeInspected, encodeValue } from '../../kernel/lib/encoding/value-codec.ts';
+import { encodedPythonValue } from '../../lib/encoding/encoded-python-value.ts';
+import { estimateBytes } from '../../lib/encoding/estimate-bytes.ts';
+import { filesIn } from '../../lib/encoding/file-values.ts';
+import { encodeInspected, encodeValue } from '../../lib/encoding/value-codec.ts';
 import { snapshot } from '../sdk/lib/snapshot.ts';
 import { messageReader, messageWriter } from './message-codec.ts';
 

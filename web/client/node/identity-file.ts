@@ -3,7 +3,7 @@ import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { signerOfSeed } from '../../adapters/profile/web-crypto.ts';
 import { readIdentityFile } from '../../data/text/identity/identity-file.ts';
-import { bytesOfHex, hexOf } from '../../kernel/lib/bytes/bytes.ts';
+import { bytesOfHex, hexOf } from '../../lib/bytes/bytes.ts';
 import { badInput } from '../sdk/errors.ts';
 import { configFolder, type Environment } from './folders.ts';
 import { SecretFile } from './secret-file.ts';

@@ -1,5 +1,5 @@
 import { availableParallelism, totalmem } from 'node:os';
-import { usableCores } from '../../kernel/protocol/contracts/usable-cores.ts';
+import { usableCores } from '../../protocol/contracts/usable-cores.ts';
 
 /** How many of this machine's cores its local donor computes on. */
 export const localCores = (): number =>

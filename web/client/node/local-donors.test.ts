@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
-import type { IdentityId } from '../../kernel/lib/ids.ts';
+import type { IdentityId } from '../../lib/ids.ts';
 import { fakeOffer } from '../../kernel/testing/fake-resources.ts';
 import { deferred } from '../sdk/lib/deferred.ts';
 import { LocalDonors } from './local-donors.ts';

@@ -2,9 +2,9 @@
 import { availableParallelism, totalmem } from 'node:os';
 import { localDonorSeed } from '../../adapters/profile/local-donor.ts';
 import { signerOfSeed } from '../../adapters/profile/web-crypto.ts';
-import { bytesOfHex, hexOf } from '../../kernel/lib/bytes/bytes.ts';
-import type { IdentityId } from '../../kernel/lib/ids.ts';
-import { redundancyMax } from '../../kernel/limits.ts';
+import { bytesOfHex, hexOf } from '../../lib/bytes/bytes.ts';
+import type { IdentityId } from '../../lib/ids.ts';
+import { redundancyMax } from '../../protocol/limits.ts';
 import type { PeerInfo } from '../api/network-types.ts';
 import type { JobSpec, Limits } from '../api/types.ts';
 import { messageOf } from '../sdk/errors.ts';

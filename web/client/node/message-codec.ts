@@ -1,10 +1,10 @@
 // Replaces structured clone between Node's threads, where it loses file names. A message is a text
 // frame, preceded by the bytes of its files.
 import { parse, stringify } from 'devalue';
-import { isFile, isPicture } from '../../kernel/lib/encoding/file-values.ts';
-import { inspectValue } from '../../kernel/lib/encoding/inspect-value.ts';
-import { asBuffer, isBuffer } from '../../kernel/lib/encoding/node-buffers.ts';
-import { flatten, unflatten, type GraphNode } from '../../kernel/lib/encoding/value-graph.ts';
+import { isFile, isPicture } from '../../lib/encoding/file-values.ts';
+import { inspectValue } from '../../lib/encoding/inspect-value.ts';
+import { asBuffer, isBuffer } from '../../lib/encoding/node-buffers.ts';
+import { flatten, unflatten, type GraphNode } from '../../lib/encoding/value-graph.ts';
 
 /** The ends trust each other, and the values in a message are checked where they are encoded. */
 const rules = { isState: true, dropsClasses: true };

@@ -9,7 +9,7 @@ import { RemoteJob } from '../sdk/remote/remote-job.ts';
 import { ResultReader } from '../sdk/results/result-reader.ts';
 import { RunningNetwork } from './testing/running-network.ts';
 
-vi.mock('../../kernel/limits.ts', async (original) => ({
+vi.mock('../../protocol/limits.ts', async (original) => ({
   ...(await original<object>()),
   jobsPerIdentityMax: 4,
   recentJobsMax: 1,

@@ -1,5 +1,5 @@
 import { expect, test, vi } from 'vitest';
-import { protocolVersion } from '../../kernel/limits.ts';
+import { protocolVersion } from '../../protocol/limits.ts';
 import { openChannel } from './open-channel.ts';
 import type { OpenedSite } from './open-site.ts';
 

@@ -1,7 +1,7 @@
 // Tests one job's results as the next job's input, with each kind of client.
 import { expect, test } from 'vitest';
-import { encodedPythonValue } from '../../kernel/lib/encoding/encoded-python-value.ts';
-import { encodeValue } from '../../kernel/lib/encoding/value-codec.ts';
+import { encodedPythonValue } from '../../lib/encoding/encoded-python-value.ts';
+import { encodeValue } from '../../lib/encoding/value-codec.ts';
 import type { Inputs, Job, Lull } from '../api/types.ts';
 import { concurrentCallsMax } from '../sdk/remote/port-protocol.ts';
 import { describeEachClient } from './testing/each-client.ts';

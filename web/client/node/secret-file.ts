@@ -4,8 +4,8 @@ import { existsSync } from 'node:fs';
 import { link, readFile, rename } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { makePrivateFolder, writeFileAtomically } from '../../../signaling/owned-files.ts';
-import { hexOf } from '../../kernel/lib/bytes/bytes.ts';
-import { isHex64 } from '../../kernel/lib/ids.ts';
+import { hexOf } from '../../lib/bytes/bytes.ts';
+import { isHex64 } from '../../lib/ids.ts';
 import { badInput, messageOf } from '../sdk/errors.ts';
 
 /** Every method throws LullError 'bad-input' if the file is inaccessible or invalid. */

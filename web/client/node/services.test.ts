@@ -1,6 +1,6 @@
 // Each kind of client registers and requests services in the same way.
 import { describe, expect, test } from 'vitest';
-import { userValueBytesMax } from '../../kernel/limits.ts';
+import { userValueBytesMax } from '../../protocol/limits.ts';
 import type { LullError } from '../sdk/errors.ts';
 import { deferred } from '../sdk/lib/deferred.ts';
 import { RunningNetwork } from './testing/running-network.ts';

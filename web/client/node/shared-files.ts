@@ -3,8 +3,8 @@
 import { openAsBlob } from 'node:fs';
 import { access, constants, readdir, stat } from 'node:fs/promises';
 import { basename, isAbsolute, join, posix, relative, resolve, sep } from 'node:path';
-import { isHiddenPath } from '../../kernel/lib/jobs/validate-shared-path.ts';
-import { sharedFilesMax } from '../../kernel/limits.ts';
+import { isHiddenPath } from '../../protocol/jobs/validate-shared-path.ts';
+import { sharedFilesMax } from '../../protocol/limits.ts';
 import { badInput, LullError } from '../sdk/errors.ts';
 
 const linksShownMax = 20;

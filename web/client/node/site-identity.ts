@@ -3,9 +3,9 @@
 import * as v from 'valibot';
 import { isSignedBy } from '../../../signaling/verify-signature.ts';
 import { signerOfSeed } from '../../adapters/profile/web-crypto.ts';
-import { bytesOfHex, hexOf } from '../../kernel/lib/bytes/bytes.ts';
-import { encodeWire } from '../../kernel/lib/encoding/wire-codec.ts';
-import { identityIdSchema } from '../../kernel/protocol/schemas.ts';
+import { bytesOfHex, hexOf } from '../../lib/bytes/bytes.ts';
+import { encodeWire } from '../../lib/encoding/wire-codec.ts';
+import { identityIdSchema } from '../../protocol/schemas.ts';
 import { siteFetch, type SiteAddress } from './site.ts';
 
 const identitySchema = v.object({ id: identityIdSchema, signatures: v.array(v.string()) });

@@ -2,14 +2,10 @@
 // certificate.
 import { sendThrough, toResponse } from '../../../signaling/http/outbound-proxy.ts';
 import { webDigest } from '../../adapters/profile/web-crypto.ts';
-import { bytesOfHex } from '../../kernel/lib/bytes/bytes.ts';
-import {
-  damagedLinkMessage,
-  inviteLink,
-  parseLink,
-} from '../../kernel/lib/identity/private-link.ts';
-import { networkIdOf, publicNetwork } from '../../kernel/lib/identity/network-key-derivation.ts';
-import { networkHeader } from '../../kernel/protocol/signaling/directory.ts';
+import { bytesOfHex } from '../../lib/bytes/bytes.ts';
+import { damagedLinkMessage, inviteLink, parseLink } from '../../lib/identity/private-link.ts';
+import { networkIdOf, publicNetwork } from '../../lib/identity/network-key-derivation.ts';
+import { networkHeader } from '../../protocol/signaling/directory.ts';
 import { badInput } from '../sdk/errors.ts';
 
 export const defaultSiteUrl = 'http://localhost:8787';

@@ -1,4 +1,4 @@
-import { unknownNamesIn, type NameRules } from '../../kernel/lib/unknown-names.ts';
+import { unknownNamesIn, type NameRules } from '../../lib/unknown-names.ts';
 import { badInput } from '../sdk/errors.ts';
 import type { Environment } from './folders.ts';
 

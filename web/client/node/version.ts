@@ -1,7 +1,7 @@
 // The version that the command line, the gateway and the Python client must share, and the refusal
 // of a site that has another protocol.
 import manifest from '../../../package.json' with { type: 'json' };
-import { protocolVersion } from '../../kernel/limits.ts';
+import { protocolVersion } from '../../protocol/limits.ts';
 import { LullError } from '../sdk/errors.ts';
 import type { OpenedSite } from './open-site.ts';
 

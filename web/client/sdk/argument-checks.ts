@@ -1,6 +1,6 @@
 // Checks of arguments that need no schema library, so that /sdk.js can use them and stay small.
-import { isHex64 } from '../../kernel/lib/ids.ts';
-import { jobLifeMsDefault, jobLifeMsMax } from '../../kernel/limits.ts';
+import { isHex64 } from '../../lib/ids.ts';
+import { jobLifeMsDefault, jobLifeMsMax } from '../../protocol/limits.ts';
 import { badInput } from './errors.ts';
 import type { JobSpec } from '../api/types.ts';
 

@@ -1,5 +1,5 @@
 // The errors that the public API throws. The message is for users, the code for programs.
-import type { FaultCode, Outcome } from '../../kernel/lib/outcome.ts';
+import type { FaultCode, Outcome } from '../../lib/outcome.ts';
 import { mapErrors, type DescribedError } from '../api/failures.ts';
 import type { ItemFailure } from '../api/types.ts';
 import { redact } from './redact.ts';

@@ -2,7 +2,7 @@
 // breaks.
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { TestGroup } from '../../kernel/testing/test-group.ts';
-import { bytesIn } from '../../kernel/lib/bytes/buffer-views.ts';
+import { bytesIn } from '../../lib/bytes/buffer-views.ts';
 import { Listeners } from './lib/listeners.ts';
 import { connect } from './remote/connect.ts';
 import { lullOf } from './testing/lull-of.ts';

@@ -1,12 +1,12 @@
 // The public API on full kernels.
 import { getEventListeners } from 'node:events';
 import { describe, expect, it } from 'vitest';
-import { success } from '../../kernel/lib/outcome.ts';
-import { schedulerContract } from '../../kernel/protocol/contracts/scheduler.ts';
-import type { Bus } from '../../kernel/service.ts';
+import { success } from '../../lib/outcome.ts';
+import { schedulerContract } from '../../protocol/contracts/scheduler.ts';
+import type { Bus } from '../../platform/service.ts';
 import { TestGroup, type TestPeer } from '../../kernel/testing/test-group.ts';
 import { moduleSourceOf } from './functions/serialize-function.ts';
-import { ledgerContract } from '../../kernel/protocol/contracts/ledger.ts';
+import { ledgerContract } from '../../protocol/contracts/ledger.ts';
 import { lullOf } from './testing/lull-of.ts';
 
 async function groupOf(seed: string, donors: number, delayMs = 1) {

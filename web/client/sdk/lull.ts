@@ -1,15 +1,15 @@
 // Assembles the public API, `globalThis.lull`. It survives kernel restarts, such as when this tab
 // becomes the leader tab.
-import { isHex64, jobId } from '../../kernel/lib/ids.ts';
-import { nameOf } from '../../kernel/lib/identity/generated-names.ts';
-import { ledgerContract } from '../../kernel/protocol/contracts/ledger.ts';
-import { membershipContract } from '../../kernel/protocol/contracts/membership.ts';
-import { resourcesContract, limitsSchema } from '../../kernel/protocol/contracts/resources.ts';
-import { makeUri } from '../../kernel/protocol/transport/uri.ts';
-import { slowTransferMsMax } from '../../kernel/limits.ts';
-import { durabilityContract } from '../../kernel/protocol/contracts/durability.ts';
+import { isHex64, jobId } from '../../lib/ids.ts';
+import { nameOf } from '../../lib/identity/generated-names.ts';
+import { ledgerContract } from '../../protocol/contracts/ledger.ts';
+import { membershipContract } from '../../protocol/contracts/membership.ts';
+import { resourcesContract, limitsSchema } from '../../protocol/contracts/resources.ts';
+import { makeUri } from '../../protocol/transport/uri.ts';
+import { slowTransferMsMax } from '../../protocol/limits.ts';
+import { durabilityContract } from '../../protocol/contracts/durability.ts';
 import { createApps } from './apps/apps-api.ts';
-import { loadHistory } from '../../kernel/load-history.ts';
+import { loadHistory } from '../../platform/requests/load-history.ts';
 import { badInput, valueOf } from './errors.ts';
 import { findJob } from './jobs/find-job.ts';
 import { groupInfos } from './host/group-info.ts';
@@ -19,7 +19,7 @@ import { wakeTabs } from './host/waking-bus.ts';
 import { JobRegistry } from './jobs/job-registry.ts';
 import { jobStarters } from './submit/job-starters.ts';
 import { snapshot } from './lib/snapshot.ts';
-import { appsContract, type AppView } from '../../kernel/protocol/contracts/apps.ts';
+import { appsContract, type AppView } from '../../protocol/contracts/apps.ts';
 import { releaseCancelledJobs } from './release/stop-job.ts';
 import { deleteFile, explainMissingFile } from './storage/delete-file.ts';
 import { storageUseOf } from './storage/inventory.ts';

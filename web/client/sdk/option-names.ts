@@ -9,7 +9,7 @@ import type {
   ReduceOptions,
   StreamOptions,
 } from '../api/types.ts';
-import { unknownNamesIn } from '../../kernel/lib/unknown-names.ts';
+import { unknownNamesIn } from '../../lib/unknown-names.ts';
 import { badInput } from './errors.ts';
 
 /** The compiler keeps the names in step with the type. */

@@ -1,8 +1,8 @@
 // Lists an app's keepers and their roles, and lets the owner switch the primary.
-import { nameOf } from '../../kernel/lib/identity/generated-names.ts';
-import { mayStopCalls } from '../../kernel/protocol/app-schemas.ts';
-import type { Member } from '../../kernel/protocol/contracts/membership.ts';
-import { isStoreNode } from '../../kernel/protocol/donors/offer.ts';
+import { nameOf } from '../../lib/identity/generated-names.ts';
+import { mayStopCalls } from '../../protocol/app-schemas.ts';
+import type { Member } from '../../protocol/contracts/membership.ts';
+import { isStoreNode } from '../../protocol/donors/offer.ts';
 import type { App, AppInfo } from '../../client/api/app-types.ts';
 import { ErrorMessage } from '../components/form-fields.tsx';
 import { PeerName, type Tone } from '../components/widgets.tsx';

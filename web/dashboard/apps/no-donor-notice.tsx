@@ -1,4 +1,4 @@
-import { usableCores } from '../../kernel/protocol/contracts/usable-cores.ts';
+import { usableCores } from '../../protocol/contracts/usable-cores.ts';
 import { ErrorMessage } from '../components/form-fields.tsx';
 import { inUseLimits } from '../settings/in-use-limits.ts';
 import { useCommand, useDeps, useSnapshot } from '../shell/deps.ts';

@@ -1,5 +1,5 @@
 // Form fields for the settings that an owner chooses when hosting an app, and may change later.
-import { appMembersMax, callMsMax } from '../../kernel/protocol/app-schemas.ts';
+import { appMembersMax, callMsMax } from '../../protocol/app-schemas.ts';
 import type { AppInfo } from '../../client/api/app-types.ts';
 import { toJson } from '../../data/values/write-json.ts';
 import { parseJsonField } from '../new-job/draft/parse-json-field.ts';

@@ -1,4 +1,4 @@
-import type { Cause } from '../../kernel/lib/identity/invite-link.ts';
+import type { Cause } from '../../lib/identity/invite-link.ts';
 
 /** The sender's words, marked as such: anyone can write any name into a link. */
 export function CauseClaim({ cause: { from, purpose } }: { cause: Cause }) {

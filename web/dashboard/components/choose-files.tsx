@@ -1,5 +1,5 @@
 import { useRef, type ChangeEvent } from 'react';
-import { isHiddenPath } from '../../kernel/lib/jobs/validate-shared-path.ts';
+import { isHiddenPath } from '../../protocol/jobs/validate-shared-path.ts';
 
 /** The path includes any folders. */
 export interface PickedFile {

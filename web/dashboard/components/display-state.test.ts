@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import type { JobSummary } from '../../kernel/protocol/contracts/ledger.ts';
+import type { JobSummary } from '../../protocol/contracts/ledger.ts';
 import { createSnapshotStore } from '../snapshot-store.ts';
 import { displayStatusOf, formatDisplayState } from './display-state.ts';
 

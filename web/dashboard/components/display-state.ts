@@ -3,16 +3,16 @@
 // has an outcome, even a failure, and a rerun has only the items that it computes itself. Pure.
 import type { Job } from '../../client/api/types.ts';
 import { count, plural } from '../../data/text/format.ts';
-import { isWaitingFor, type JobActivity, type WaitCause } from '../../kernel/lib/jobs/activity.ts';
+import { isWaitingFor, type JobActivity, type WaitCause } from '../../protocol/jobs/activity.ts';
 import {
   doneCount,
   totalCount,
   undecidedCount,
   type ItemCounts,
-} from '../../kernel/lib/jobs/item-counts.ts';
-import { hasEnded } from '../../kernel/lib/jobs/terminal-states.ts';
-import type { JobSummary } from '../../kernel/protocol/contracts/ledger.ts';
-import { isEvictable } from '../../kernel/protocol/objects/retention.ts';
+} from '../../protocol/jobs/item-counts.ts';
+import { hasEnded } from '../../protocol/jobs/terminal-states.ts';
+import type { JobSummary } from '../../protocol/contracts/ledger.ts';
+import { isEvictable } from '../../protocol/objects/retention.ts';
 import { joinedMembers, type DashboardSnapshot } from '../snapshot-store.ts';
 
 export interface DisplayState {

@@ -1,4 +1,4 @@
-import { doneCount, totalCount, type ItemCounts } from '../../kernel/lib/jobs/item-counts.ts';
+import { doneCount, totalCount, type ItemCounts } from '../../protocol/jobs/item-counts.ts';
 import { SegmentedBar } from './widgets.tsx';
 
 /** Shows a job's progress, split between earlier runs, donors and its submitter. */

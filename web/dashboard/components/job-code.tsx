@@ -2,9 +2,9 @@
 // none of it runs here.
 import { useCallback, useMemo, useState, type ReactNode } from 'react';
 import { descriptorOf, type Runtime } from '../../client/api/runtimes.ts';
-import type { ObjectId, JobId } from '../../kernel/lib/ids.ts';
-import type { JobSummary } from '../../kernel/protocol/contracts/ledger.ts';
-import { sharedFilesOf, type SharedFile } from '../../kernel/protocol/jobs/job-manifest.ts';
+import type { ObjectId, JobId } from '../../lib/ids.ts';
+import type { JobSummary } from '../../protocol/contracts/ledger.ts';
+import { sharedFilesOf, type SharedFile } from '../../protocol/jobs/job-manifest.ts';
 import { bytes } from '../../data/text/format.ts';
 import { objectDisplayName, pathOfObject } from '../formatting/object-names.ts';
 import { useDeps, useSnapshot } from '../shell/deps.ts';

@@ -1,4 +1,4 @@
-import type { JobManifest } from '../../kernel/protocol/jobs/job-manifest.ts';
+import type { JobManifest } from '../../protocol/jobs/job-manifest.ts';
 
 /** The submitter's description of a job's purpose. The link is untrusted, so its host is shown. */
 export function Purpose({ manifest }: { manifest: JobManifest | undefined }) {

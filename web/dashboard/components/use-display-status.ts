@@ -1,8 +1,8 @@
 // Gathers what `displayStatusOf` needs to know about the jobs that a page shows.
 import { useCallback, useEffect, useMemo, useReducer } from 'react';
 import type { Job } from '../../client/api/types.ts';
-import { hasEnded } from '../../kernel/lib/jobs/terminal-states.ts';
-import type { JobSummary } from '../../kernel/protocol/contracts/ledger.ts';
+import { hasEnded } from '../../protocol/jobs/terminal-states.ts';
+import type { JobSummary } from '../../protocol/contracts/ledger.ts';
 import { useDeps, useSnapshot } from '../shell/deps.ts';
 import { usePolled } from '../shell/use-polled.ts';
 import { displayStatusOf, type DisplayStatus, type Observations } from './display-state.ts';

@@ -1,7 +1,7 @@
 // Small shared components: badges, bars, peer names, empty states and skeletons.
 import { useId, type ReactNode } from 'react';
 import { numberFormatFor } from '../formatting/numbers.ts';
-import { nameOf } from '../../kernel/lib/identity/generated-names.ts';
+import { nameOf } from '../../lib/identity/generated-names.ts';
 import { hasNamesake } from '../formatting/namesakes.ts';
 import { useSnapshot } from '../shell/deps.ts';
 import type { DisplayState } from './display-state.ts';

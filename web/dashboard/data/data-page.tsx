@@ -7,7 +7,7 @@ import { useDeps, useSnapshot } from '../shell/deps.ts';
 import { Heading, Link } from '../shell/router.tsx';
 import { Notice } from '../shell/shell.tsx';
 import { bytes, count, plural } from '../../data/text/format.ts';
-import { isFile } from '../../kernel/protocol/objects/object-manifest.ts';
+import { isFile } from '../../protocol/objects/object-manifest.ts';
 import { usePersistenceState } from './use-persistence-state.ts';
 import { CellLegend, healthStatusOfObject } from './health-cells.tsx';
 import { dataPageHeading } from './object-health-status.ts';

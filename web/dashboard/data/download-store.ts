@@ -5,7 +5,7 @@ import { createStore } from 'zustand/vanilla';
 import type { Lull } from '../../client/api/types.ts';
 import { save } from '../downloads/save-blob.ts';
 import { previewCharactersMax, previewKind, objectFileName } from '../formatting/object-names.ts';
-import { TransferMeter } from '../../kernel/lib/jobs/transfer-meter.ts';
+import { TransferMeter } from '../../protocol/jobs/transfer-meter.ts';
 import { formatTransfer } from '../../data/text/format.ts';
 import { userMessageOf } from '../shell/deps.ts';
 

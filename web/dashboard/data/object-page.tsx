@@ -1,6 +1,6 @@
 import { useCallback } from 'react';
-import { nameOf } from '../../kernel/lib/identity/generated-names.ts';
-import { isHex64 } from '../../kernel/lib/ids.ts';
+import { nameOf } from '../../lib/identity/generated-names.ts';
+import { isHex64 } from '../../lib/ids.ts';
 import { EmptyState, PeerName, Skeleton } from '../components/widgets.tsx';
 import { fileDenialMessage } from '../moderation/deny-list-messages.ts';
 import { usePageLink } from '../share/use-page-link.ts';

@@ -1,6 +1,6 @@
 import type { ReactNode } from 'react';
 import { bytes, count, plural } from '../../data/text/format.ts';
-import { nameOf } from '../../kernel/lib/identity/generated-names.ts';
+import { nameOf } from '../../lib/identity/generated-names.ts';
 import { usePager } from '../components/pager.tsx';
 import { TableHead } from '../components/table-head.tsx';
 import { useHeldRows } from '../components/use-held.ts';

@@ -2,7 +2,7 @@
 // names and contents of files are their owners' business, so they are not shown.
 import { useMemo, useState } from 'react';
 import { bytes } from '../../data/text/format.ts';
-import { nameOf } from '../../kernel/lib/identity/generated-names.ts';
+import { nameOf } from '../../lib/identity/generated-names.ts';
 import { ConfirmButton } from '../components/confirm-button.tsx';
 import { EmptyState, Skeleton } from '../components/widgets.tsx';
 import { useDeps, useSnapshot } from '../shell/deps.ts';

@@ -1,5 +1,5 @@
 import { describe, expect, it, vi } from 'vitest';
-import type { ObjectId } from '../../kernel/lib/ids.ts';
+import type { ObjectId } from '../../lib/ids.ts';
 import type { Lull, ObjectRef, PutOptions } from '../../client/api/types.ts';
 import { createUploads, uploadFilesMax } from './upload-queue.ts';
 

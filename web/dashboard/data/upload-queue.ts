@@ -2,9 +2,9 @@
 import { useStore } from 'zustand';
 import { createStore } from 'zustand/vanilla';
 import type { Lull } from '../../client/api/types.ts';
-import { objectSegmentsMax, segmentBytes } from '../../kernel/limits.ts';
+import { objectSegmentsMax, segmentBytes } from '../../protocol/limits.ts';
 import { uploadSizeError } from './storage-messages.ts';
-import { TransferMeter } from '../../kernel/lib/jobs/transfer-meter.ts';
+import { TransferMeter } from '../../protocol/jobs/transfer-meter.ts';
 import { formatTransfer } from '../../data/text/format.ts';
 import { userMessageOf } from '../shell/deps.ts';
 

@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest';
 import { TestNetwork, tripleIn, type Tab } from '../../client/sdk/testing/test-network.ts';
-import { ledgerContract } from '../../kernel/protocol/contracts/ledger.ts';
-import { jobId } from '../../kernel/lib/ids.ts';
-import { unwrap } from '../../kernel/lib/outcome.ts';
-import { archiveAfterMs } from '../../kernel/limits.ts';
+import { ledgerContract } from '../../protocol/contracts/ledger.ts';
+import { jobId } from '../../lib/ids.ts';
+import { unwrap } from '../../lib/outcome.ts';
+import { archiveAfterMs } from '../../protocol/limits.ts';
 import { openPage, publicProfile } from '../testing/test-page.ts';
 
 const cause = { from: 'Ada', purpose: 'Bed nets' };

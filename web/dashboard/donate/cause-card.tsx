@@ -1,8 +1,8 @@
 // What an invited donor is helping with: the sender's words, and the network's latest jobs.
 import { useMemo } from 'react';
-import type { Cause } from '../../kernel/lib/identity/invite-link.ts';
-import { hasEnded } from '../../kernel/lib/jobs/terminal-states.ts';
-import type { JobSummary } from '../../kernel/protocol/contracts/ledger.ts';
+import type { Cause } from '../../lib/identity/invite-link.ts';
+import { hasEnded } from '../../protocol/jobs/terminal-states.ts';
+import type { JobSummary } from '../../protocol/contracts/ledger.ts';
 import { CauseClaim } from '../components/cause-claim.tsx';
 import { useDeps, useSnapshot } from '../shell/deps.ts';
 import { usePolled } from '../shell/use-polled.ts';

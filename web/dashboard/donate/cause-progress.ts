@@ -1,8 +1,8 @@
 // Describes a job's progress and this donor's share of it, for someone who has only lent a machine.
 import { count, duration, percent, plural } from '../../data/text/format.ts';
-import type { JobSummary } from '../../kernel/protocol/contracts/ledger.ts';
+import type { JobSummary } from '../../protocol/contracts/ledger.ts';
 import type { Receipt } from '../sources/donor-source.ts';
-import { doneCount, totalCount, type ItemCounts } from '../../kernel/lib/jobs/item-counts.ts';
+import { doneCount, totalCount, type ItemCounts } from '../../protocol/jobs/item-counts.ts';
 
 type Counts = Pick<JobSummary, 'state' | 'open'> & ItemCounts;
 

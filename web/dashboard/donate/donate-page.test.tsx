@@ -1,6 +1,6 @@
 import { expect, onTestFinished, test, vi } from 'vitest';
-import { namesContract } from '../../kernel/protocol/contracts/names.ts';
-import { leaseMs } from '../../kernel/limits.ts';
+import { namesContract } from '../../protocol/contracts/names.ts';
+import { leaseMs } from '../../protocol/limits.ts';
 import { FakeOperatorClient } from '../../kernel/testing/fake-operator.ts';
 import { scriptedSandbox } from '../../kernel/testing/scripted-sandbox.ts';
 import { TestNetwork, tripleIn, type Tab } from '../../client/sdk/testing/test-network.ts';

@@ -1,5 +1,5 @@
 // The Donate page: what this tab is doing, its running parts, its history and its limits.
-import type { ResourceState } from '../../kernel/protocol/contracts/resources.ts';
+import type { ResourceState } from '../../protocol/contracts/resources.ts';
 import { CauseCard } from './cause-card.tsx';
 import { HelpedJobsCard } from './helped-jobs-card.tsx';
 import { LocalAppsCard } from './local-apps-card.tsx';
@@ -18,7 +18,7 @@ import { HandoverNotice } from './handover-notice.tsx';
 import { HistoryCard } from '../usage/history-card.tsx';
 import { LastHourChart } from './last-hour-chart.tsx';
 import { LimitsCard } from './limits/limits-card.tsx';
-import { usableCores } from '../../kernel/protocol/contracts/usable-cores.ts';
+import { usableCores } from '../../protocol/contracts/usable-cores.ts';
 import { MemorySaverHint } from './memory-saver-notices.tsx';
 import { MemoryNote } from './memory-note.tsx';
 import { remedyOf } from './remedies.ts';

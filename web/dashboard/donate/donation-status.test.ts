@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
-import type { Running } from '../../kernel/protocol/contracts/executor.ts';
-import { jobId } from '../../kernel/lib/ids.ts';
-import { localReasonMessage } from '../../kernel/protocol/donors/idle-reasons.ts';
+import type { Running } from '../../protocol/contracts/executor.ts';
+import { jobId } from '../../lib/ids.ts';
+import { localReasonMessage } from '../../protocol/donors/idle-reasons.ts';
 import { fakeResourceState, type ResourceChanges } from '../../kernel/testing/fake-resources.ts';
 import { donationStatusOf } from './donation-status.ts';
 

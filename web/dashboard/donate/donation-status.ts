@@ -1,10 +1,10 @@
 // Derives the Donate page's heading and status text from the kernel's resource state.
-import type { Running } from '../../kernel/protocol/contracts/executor.ts';
-import type { ResourceState } from '../../kernel/protocol/contracts/resources.ts';
-import { usableCores } from '../../kernel/protocol/contracts/usable-cores.ts';
+import type { Running } from '../../protocol/contracts/executor.ts';
+import type { ResourceState } from '../../protocol/contracts/resources.ts';
+import { usableCores } from '../../protocol/contracts/usable-cores.ts';
 import { describeLoading } from '../../data/text/describe-activity.ts';
 import { percent, plural, formatWholeSeconds } from '../../data/text/format.ts';
-import { localReasonMessage, userIdleMs } from '../../kernel/protocol/donors/idle-reasons.ts';
+import { localReasonMessage, userIdleMs } from '../../protocol/donors/idle-reasons.ts';
 import { countBusyCores } from '../sources/busy-cores.ts';
 import { donorWorkOf } from '../sources/donor-work.ts';
 

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import type { Member } from '../../kernel/protocol/contracts/membership.ts';
+import type { Member } from '../../protocol/contracts/membership.ts';
 import { groupActivityOf } from './group-activity.ts';
 
 const member = (

@@ -1,7 +1,7 @@
 // Live figures about the group, for the welcome page.
-import type { JobSummary } from '../../kernel/protocol/contracts/ledger.ts';
-import type { Member } from '../../kernel/protocol/contracts/membership.ts';
-import { isWorking } from '../../kernel/protocol/donors/peer-state.ts';
+import type { JobSummary } from '../../protocol/contracts/ledger.ts';
+import type { Member } from '../../protocol/contracts/membership.ts';
+import { isWorking } from '../../protocol/donors/peer-state.ts';
 
 export interface GroupActivity {
   readonly machines: number;

@@ -1,5 +1,5 @@
 // The message shown to a donor during and after the handover of unfinished work.
-import type { HandoverProgress } from '../../kernel/protocol/contracts/scheduler.ts';
+import type { HandoverProgress } from '../../protocol/contracts/scheduler.ts';
 import { bytes, duration, formatWholeSeconds } from '../../data/text/format.ts';
 
 export function formatHandover({

@@ -1,5 +1,5 @@
 // Shows one job to a donor: its purpose, its progress, their share, and a link to its page.
-import type { Cause } from '../../kernel/lib/identity/invite-link.ts';
+import type { Cause } from '../../lib/identity/invite-link.ts';
 import { wholeCountsOf } from '../components/display-state.ts';
 import { JobBar } from '../components/job-bar.tsx';
 import { Purpose } from '../components/job-purpose.tsx';

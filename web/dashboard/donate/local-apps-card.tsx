@@ -1,4 +1,4 @@
-import { neverMax } from '../../kernel/protocol/contracts/resources.ts';
+import { neverMax } from '../../protocol/contracts/resources.ts';
 import { withId } from '../moderation/id-lists.ts';
 import { useCommand, useDeps, useSnapshot } from '../shell/deps.ts';
 import { Notice } from '../shell/shell.tsx';

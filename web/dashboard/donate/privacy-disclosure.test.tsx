@@ -2,9 +2,9 @@
 // you add a line, check that the statements cover all that the reply contains.
 import { expect, test } from 'vitest';
 import { TestNetwork, type Tab } from '../../client/sdk/testing/test-network.ts';
-import type { Contract } from '../../kernel/protocol/contract.ts';
-import type { StatusReport } from '../../kernel/protocol/contracts/roster.ts';
-import type { Offer } from '../../kernel/protocol/donors/offer.ts';
+import type { Contract } from '../../protocol/contract.ts';
+import type { StatusReport } from '../../protocol/contracts/roster.ts';
+import type { Offer } from '../../protocol/donors/offer.ts';
 import { serviceCatalogue } from '../../kernel/service-catalogue.ts';
 import { openPage } from '../testing/test-page.ts';
 import { disclosures } from './privacy-disclosure.tsx';
@@ -107,10 +107,9 @@ const exposed: Record<string, readonly Topic[]> = {
 };
 
 const contracts = Object.values(
-  import.meta.glob<Record<string, Contract>>(
-    ['../../kernel/protocol/contracts/*.ts', '!**/*.test.ts'],
-    { eager: true },
-  ),
+  import.meta.glob<Record<string, Contract>>(['../../protocol/contracts/*.ts', '!**/*.test.ts'], {
+    eager: true,
+  }),
 ).flatMap((module) =>
   Object.entries(module).flatMap(([name, value]) => (name.endsWith('Contract') ? [value] : [])),
 );

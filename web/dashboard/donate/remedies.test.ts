@@ -3,7 +3,7 @@ import {
   localReasonMessage,
   reasonCodes,
   type ReasonCode,
-} from '../../kernel/protocol/donors/idle-reasons.ts';
+} from '../../protocol/donors/idle-reasons.ts';
 import { fakeResourceState, type ResourceChanges } from '../../kernel/testing/fake-resources.ts';
 import { remedyOf } from './remedies.ts';
 

@@ -1,11 +1,7 @@
 // What a donor can do about each reason for waiting: change a limit, or follow some advice.
 import { bytes } from '../../data/text/format.ts';
-import {
-  workerMiB,
-  type Limits,
-  type ResourceState,
-} from '../../kernel/protocol/contracts/resources.ts';
-import type { ReasonCode } from '../../kernel/protocol/donors/idle-reasons.ts';
+import { workerMiB, type Limits, type ResourceState } from '../../protocol/contracts/resources.ts';
+import type { ReasonCode } from '../../protocol/donors/idle-reasons.ts';
 
 export interface Remedy {
   readonly advice?: string;

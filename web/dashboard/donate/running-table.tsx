@@ -2,7 +2,7 @@
 // them all, so a row stays for a while after its job's last part.
 import { useEffect, useState } from 'react';
 import { bytes, count, duration, formatItemRange } from '../../data/text/format.ts';
-import type { Running } from '../../kernel/protocol/contracts/executor.ts';
+import type { Running } from '../../protocol/contracts/executor.ts';
 import { TableHead } from '../components/table-head.tsx';
 import { useInUse } from '../components/use-held.ts';
 import { EmptyState, PeerName, SegmentedBar } from '../components/widgets.tsx';

@@ -1,4 +1,4 @@
-import type { ResourceState } from '../../kernel/protocol/contracts/resources.ts';
+import type { ResourceState } from '../../protocol/contracts/resources.ts';
 import { useDeps } from '../shell/deps.ts';
 
 const pauseMs = 3_600_000;

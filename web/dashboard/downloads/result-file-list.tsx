@@ -1,4 +1,4 @@
-import type { FileLike } from '../../kernel/lib/encoding/file-values.ts';
+import type { FileLike } from '../../lib/encoding/file-values.ts';
 import { objectFileName } from '../formatting/object-names.ts';
 import { save } from './save-blob.ts';
 import { bytes } from '../../data/text/format.ts';

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { makeFile } from '../../kernel/lib/encoding/file-values.ts';
+import { makeFile } from '../../lib/encoding/file-values.ts';
 import type { Result } from '../../client/api/types.ts';
 import { fileNameOf, jsonChunks, ndjsonChunks } from './serialize-results.ts';
 

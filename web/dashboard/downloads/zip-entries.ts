@@ -1,7 +1,7 @@
 // Converts results to ZIP entries: bytes with a detected extension, strings as text, everything
 // else as JSON.
-import { bytesIn } from '../../kernel/lib/bytes/buffer-views.ts';
-import { fileBytes, isFile } from '../../kernel/lib/encoding/file-values.ts';
+import { bytesIn } from '../../lib/bytes/buffer-views.ts';
+import { fileBytes, isFile } from '../../lib/encoding/file-values.ts';
 import type { Result } from '../../client/api/types.ts';
 import { toJson } from '../../data/values/write-json.ts';
 import { itemFilesOf, programOutput } from '../../data/text/program-output.ts';

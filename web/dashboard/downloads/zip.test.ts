@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { crc32 } from 'node:zlib';
 import { describe, expect, it } from 'vitest';
-import { makeFile } from '../../kernel/lib/encoding/file-values.ts';
+import { makeFile } from '../../lib/encoding/file-values.ts';
 import { imageTypeOf, zippedFiles } from './zip-entries.ts';
 import { zipChunks, zipEntriesMax } from './zip.ts';
 

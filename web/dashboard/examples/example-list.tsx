@@ -1,6 +1,6 @@
 import { Fragment } from 'react';
 import { sdkExamples } from 'virtual:sdk-examples';
-import { inviteLink } from '../../kernel/lib/identity/private-link.ts';
+import { inviteLink } from '../../lib/identity/private-link.ts';
 import { CodeCard } from './code-card.tsx';
 import { standaloneShellExample, type InstallSite } from './install-commands.ts';
 import { useInstallSite } from './use-install-site.ts';

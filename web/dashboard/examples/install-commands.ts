@@ -1,7 +1,7 @@
 // The commands that lead from an empty folder to a first result.
 // e2e/specs/clients/npm-package.spec.ts runs them.
 import { buildVersion } from 'virtual:build-version';
-import { inviteLink } from '../../kernel/lib/identity/private-link.ts';
+import { inviteLink } from '../../lib/identity/private-link.ts';
 
 export const tarball = `lull-${buildVersion}.tgz`;
 export const wheel = `lull-${buildVersion}-py3-none-any.whl`;

@@ -1,4 +1,4 @@
-import { groupBy } from '../../kernel/lib/collections/group-by.ts';
+import { groupBy } from '../../lib/collections/group-by.ts';
 import { foldName } from './fold-name.ts';
 
 type Names = Readonly<Record<string, string>>;

@@ -1,5 +1,5 @@
 // Names networks in messages.
-import type { SavedNetwork } from '../../kernel/lib/identity/invite-link.ts';
+import type { SavedNetwork } from '../../lib/identity/invite-link.ts';
 
 /** A network's name, or its abbreviated id if it has none. */
 export const networkDisplayName = (network: SavedNetwork | null): string =>

@@ -9,7 +9,15 @@ const spelling =
 const elsewhere = /cargo build|--use abort|pip download|--identity|lull apps restart/;
 
 test('no message that can reach a page names an option as code or the terminal spells it', () => {
-  const sentences = ['worker', 'web/kernel', 'web/data', 'web/client/sdk']
+  const sentences = [
+    'worker',
+    'web/lib',
+    'web/protocol',
+    'web/platform',
+    'web/kernel',
+    'web/data',
+    'web/client/sdk',
+  ]
     .flatMap((folder) =>
       readdirSync(folder, { recursive: true, encoding: 'utf8' }).map((name) => `${folder}/${name}`),
     )

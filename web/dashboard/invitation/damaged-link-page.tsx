@@ -1,4 +1,4 @@
-import { damagedLinkMessage } from '../../kernel/lib/identity/private-link.ts';
+import { damagedLinkMessage } from '../../lib/identity/private-link.ts';
 import { ErrorPage } from '../error-page.tsx';
 import { networkDisplayName } from '../formatting/network-names.ts';
 import { useDeps, useSnapshot } from '../shell/deps.ts';

@@ -1,7 +1,7 @@
 // The page that an invite link opens. Until it is answered, a new tab connects to no network.
 import { useState } from 'react';
-import type { InviteAnswer } from '../../kernel/lib/identity/invite-link.ts';
-import { sanitizeDisplayName } from '../../kernel/lib/identity/sanitize-display-name.ts';
+import type { InviteAnswer } from '../../lib/identity/invite-link.ts';
+import { sanitizeDisplayName } from '../../lib/identity/sanitize-display-name.ts';
 import { ErrorMessage } from '../components/form-fields.tsx';
 import { RelayOnlyField } from '../donate/limits/relay-only-field.tsx';
 import { PrivacyDisclosure } from '../donate/privacy-disclosure.tsx';

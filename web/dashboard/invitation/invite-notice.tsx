@@ -1,5 +1,5 @@
 // Notices about an invite link that leads into no other network. The linked page stays visible.
-import { damagedLinkMessage } from '../../kernel/lib/identity/private-link.ts';
+import { damagedLinkMessage } from '../../lib/identity/private-link.ts';
 import { useCommand, useDeps, useSnapshot } from '../shell/deps.ts';
 import { Notice } from '../shell/shell.tsx';
 import { startDonating } from '../shell/start-donating.ts';

@@ -2,7 +2,7 @@ import { useId } from 'react';
 import {
   displayNameCharsMax,
   sanitizeDisplayName,
-} from '../../kernel/lib/identity/sanitize-display-name.ts';
+} from '../../lib/identity/sanitize-display-name.ts';
 
 /** Asks for the name under which the others in the network see this machine. */
 export function NameField({

@@ -1,5 +1,5 @@
 import { ErrorPage } from '../error-page.tsx';
-import { isLoopbackHostname } from '../../kernel/lib/is-loopback-hostname.ts';
+import { isLoopbackHostname } from '../../lib/is-loopback-hostname.ts';
 
 /** All that a private site shows to a visitor without its invite link. */
 export function PrivateSitePage({ refusal }: { refusal: string }) {

@@ -1,5 +1,5 @@
 import { useCallback } from 'react';
-import { replacedLinkMessage } from '../../kernel/lib/identity/invite-link.ts';
+import { replacedLinkMessage } from '../../lib/identity/invite-link.ts';
 import { useDeps } from '../shell/deps.ts';
 import { Notice } from '../shell/shell.tsx';
 import { useLoaded } from '../shell/use-loaded.ts';

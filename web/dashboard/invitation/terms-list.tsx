@@ -1,4 +1,4 @@
-import { publicNetwork } from '../../kernel/lib/identity/network-key-derivation.ts';
+import { publicNetwork } from '../../lib/identity/network-key-derivation.ts';
 import { useDeps } from '../shell/deps.ts';
 import { useBrowserTerms } from './browser-terms.ts';
 import type { Terms } from './terms.ts';

@@ -1,9 +1,9 @@
 // What a request for consent promises about the use of this device. Each promise depends on what the browser
 // can sense, and on the limits that then apply.
 import { bytes, plural } from '../../data/text/format.ts';
-import { defaultLimits } from '../../kernel/protocol/contracts/default-limits.ts';
-import type { Limits } from '../../kernel/protocol/contracts/resources.ts';
-import { usableCores } from '../../kernel/protocol/contracts/usable-cores.ts';
+import { defaultLimits } from '../../protocol/contracts/default-limits.ts';
+import type { Limits } from '../../protocol/contracts/resources.ts';
+import { usableCores } from '../../protocol/contracts/usable-cores.ts';
 import { pythonDownloadMB } from '../formatting/python-download.ts';
 import { isMobile } from '../shell/is-mobile.ts';
 import type { Invitation } from '../sources/profile-source.ts';

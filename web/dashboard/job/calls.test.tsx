@@ -1,6 +1,6 @@
 import { encode } from '@msgpack/msgpack';
 import { expect, test } from 'vitest';
-import { encodedPythonValue } from '../../kernel/lib/encoding/encoded-python-value.ts';
+import { encodedPythonValue } from '../../lib/encoding/encoded-python-value.ts';
 import { TestNetwork, tripleIn } from '../../client/sdk/testing/test-network.ts';
 import { openPage } from '../testing/test-page.ts';
 

@@ -1,5 +1,5 @@
 // What pages must know about the job of a pool or a wrapped function, whose items are calls.
-import type { JobSummary } from '../../kernel/protocol/contracts/ledger.ts';
+import type { JobSummary } from '../../protocol/contracts/ledger.ts';
 
 /** Only its program can add calls, or make them again. */
 export const isJobOfCalls = (summary: JobSummary | undefined): boolean =>

@@ -1,5 +1,5 @@
 // A visitor's first job: one button submits a sample, and has this machine compute it.
-import { jobId } from '../../kernel/lib/ids.ts';
+import { jobId } from '../../lib/ids.ts';
 import { compileModule } from '../../data/text/code/lazy-compiler.ts';
 import { ErrorMessage } from '../components/form-fields.tsx';
 import { useCommand, useDeps, type DashboardDeps } from '../shell/deps.ts';

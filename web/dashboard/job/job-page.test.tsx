@@ -1,7 +1,7 @@
 import { fireEvent } from '@testing-library/dom';
 import { expect, test } from 'vitest';
 import { soakTest } from '../../../e2e/harness/soak-test.ts';
-import { jobId } from '../../kernel/lib/ids.ts';
+import { jobId } from '../../lib/ids.ts';
 import { FakeOperatorClient, signedList } from '../../kernel/testing/fake-operator.ts';
 import { scriptedSandbox } from '../../kernel/testing/scripted-sandbox.ts';
 import { TestNetwork, tripled, tripleIn } from '../../client/sdk/testing/test-network.ts';

@@ -1,10 +1,10 @@
 // The page of one job. Its cards are in the subfolders. A visitor sees it as a project's page, which
 // offers to help and folds the details away.
 import { useMemo } from 'react';
-import { hasEnded } from '../../kernel/lib/jobs/terminal-states.ts';
-import { isChecked, isVoted } from '../../kernel/protocol/jobs/job-manifest.ts';
+import { hasEnded } from '../../protocol/jobs/terminal-states.ts';
+import { isChecked, isVoted } from '../../protocol/jobs/job-manifest.ts';
 import type { Job, Span } from '../../client/api/types.ts';
-import { identityId, isHex64 } from '../../kernel/lib/ids.ts';
+import { identityId, isHex64 } from '../../lib/ids.ts';
 import { FirstJobNextSteps } from './first-job-next-steps.tsx';
 import { JobsBreadcrumb } from '../components/jobs-breadcrumb.tsx';
 import { EmptyState, JobStateBadge, Skeleton } from '../components/widgets.tsx';
@@ -31,7 +31,7 @@ import { ResultsCard } from './results/results-card.tsx';
 import { formatDisplayState } from '../components/display-state.ts';
 import { useDisplayStatus } from '../components/use-display-status.ts';
 import { useStorageUse } from '../components/use-storage-use.ts';
-import { isEvictable } from '../../kernel/protocol/objects/retention.ts';
+import { isEvictable } from '../../protocol/objects/retention.ts';
 import { otherNetworkHint } from '../formatting/network-names.ts';
 import { StatusNotice } from './status/status-notice.tsx';
 import { SourceCard } from './details/source-card.tsx';
@@ -50,7 +50,7 @@ import { CollapsibleCard } from '../components/collapsible-card.tsx';
 import { HelpCard } from '../project/help-card.tsx';
 import { HelpersCard } from '../project/helpers-card.tsx';
 import { ProjectPurpose } from '../project/project-purpose.tsx';
-import { hasLocalWork } from '../../kernel/lib/jobs/item-counts.ts';
+import { hasLocalWork } from '../../protocol/jobs/item-counts.ts';
 
 export function JobPage({ id }: { id: string }) {
   const found = useJob(id);

@@ -1,5 +1,5 @@
 import { useEffect, useReducer, useRef, useState } from 'react';
-import { jobId } from '../../kernel/lib/ids.ts';
+import { jobId } from '../../lib/ids.ts';
 import type { Job, Overview } from '../../client/api/types.ts';
 import { userMessageOf, useDeps, useSnapshot } from '../shell/deps.ts';
 import { useStayOnline } from '../shell/use-stay-online.ts';

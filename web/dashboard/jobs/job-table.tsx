@@ -1,7 +1,7 @@
 import { memo, useMemo } from 'react';
-import type { JobSummary } from '../../kernel/protocol/contracts/ledger.ts';
+import type { JobSummary } from '../../protocol/contracts/ledger.ts';
 import { useWallClock } from '../shell/use-wall-clock.ts';
-import { hasEnded } from '../../kernel/lib/jobs/terminal-states.ts';
+import { hasEnded } from '../../protocol/jobs/terminal-states.ts';
 import type { StorageUse } from '../../client/api/types.ts';
 import {
   DeleteSelected,
@@ -33,7 +33,7 @@ import {
   type StateFilter,
 } from './sort-and-filter.ts';
 import { JobBar } from '../components/job-bar.tsx';
-import { doneCount, hasLocalWork, totalCount } from '../../kernel/lib/jobs/item-counts.ts';
+import { doneCount, hasLocalWork, totalCount } from '../../protocol/jobs/item-counts.ts';
 
 const pageRows = 25;
 /** A shorter list is taken in at a glance. */

@@ -1,5 +1,5 @@
-import type { JobSummary } from '../../kernel/protocol/contracts/ledger.ts';
-import { identityId } from '../../kernel/lib/ids.ts';
+import type { JobSummary } from '../../protocol/contracts/ledger.ts';
+import { identityId } from '../../lib/ids.ts';
 import { gallery } from '../samples/gallery.ts';
 import { PendingSubmission } from '../new-job/submit/submission-status.tsx';
 import { EmptyState, Skeleton } from '../components/widgets.tsx';

@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
 import { TestNetwork, tripleIn } from '../../client/sdk/testing/test-network.ts';
-import { ledgerContract } from '../../kernel/protocol/contracts/ledger.ts';
-import { jobId } from '../../kernel/lib/ids.ts';
-import { unwrap } from '../../kernel/lib/outcome.ts';
+import { ledgerContract } from '../../protocol/contracts/ledger.ts';
+import { jobId } from '../../lib/ids.ts';
+import { unwrap } from '../../lib/outcome.ts';
 import { showsRows } from '../testing/page-content.ts';
 import { openPage } from '../testing/test-page.ts';
 

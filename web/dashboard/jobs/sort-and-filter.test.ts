@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import type { JobSummary } from '../../kernel/protocol/contracts/ledger.ts';
+import type { JobSummary } from '../../protocol/contracts/ledger.ts';
 import { sortJobs, filterJobsByName } from './sort-and-filter.ts';
 
 const job = (name: string, state: JobSummary['state'], createdAt: number, priority = 0) =>

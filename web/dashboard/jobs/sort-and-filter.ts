@@ -1,7 +1,7 @@
 // Sorts and filters the list of jobs. Pure.
-import type { JobSummary } from '../../kernel/protocol/contracts/ledger.ts';
-import { hasEnded } from '../../kernel/lib/jobs/terminal-states.ts';
-import { totalCount } from '../../kernel/lib/jobs/item-counts.ts';
+import type { JobSummary } from '../../protocol/contracts/ledger.ts';
+import { hasEnded } from '../../protocol/jobs/terminal-states.ts';
+import { totalCount } from '../../protocol/jobs/item-counts.ts';
 import { formatDisplayState, type DisplayStatus } from '../components/display-state.ts';
 
 export interface JobRow {

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import type { DeniedState } from '../../kernel/protocol/contracts/abuse.ts';
-import { identityId, peerId } from '../../kernel/lib/ids.ts';
+import type { DeniedState } from '../../protocol/contracts/abuse.ts';
+import { identityId, peerId } from '../../lib/ids.ts';
 import {
   formatDenyListSummary,
   formatRefusedDenyList,

@@ -1,7 +1,7 @@
 // Messages about the operator's deny list.
-import type { DeniedState } from '../../kernel/protocol/contracts/abuse.ts';
-import { isHex64 } from '../../kernel/lib/ids.ts';
-import { Denied } from '../../kernel/protocol/operator/deny-list.ts';
+import type { DeniedState } from '../../protocol/contracts/abuse.ts';
+import { isHex64 } from '../../lib/ids.ts';
+import { Denied } from '../../protocol/operator/deny-list.ts';
 import { plural } from '../../data/text/format.ts';
 
 export function formatDenyListSummary({

@@ -1,8 +1,8 @@
 // A dialog that shows a job's submitter and code, and lets the donor follow, block or report.
 import { useState } from 'react';
-import { groupNameOf } from '../../kernel/lib/identity/generated-names.ts';
-import type { JobSummary } from '../../kernel/protocol/contracts/ledger.ts';
-import { followMax, neverMax, type Limits } from '../../kernel/protocol/contracts/resources.ts';
+import { groupNameOf } from '../../lib/identity/generated-names.ts';
+import type { JobSummary } from '../../protocol/contracts/ledger.ts';
+import { followMax, neverMax, type Limits } from '../../protocol/contracts/resources.ts';
 import { Dialog } from '../components/dialog.tsx';
 import { JobCode } from '../components/job-code.tsx';
 import { Purpose } from '../components/job-purpose.tsx';

@@ -1,7 +1,7 @@
 // Lets the donor choose whose jobs run here: the follow list, the block list, and a summary of the
 // operator's deny list.
 import { useState } from 'react';
-import type { Limits, ResourceState } from '../../kernel/protocol/contracts/resources.ts';
+import type { Limits, ResourceState } from '../../protocol/contracts/resources.ts';
 import { useSnapshot } from '../shell/deps.ts';
 import { Notice } from '../shell/shell.tsx';
 import { useEditedLimits } from '../shell/use-edited-limits.ts';

@@ -1,12 +1,12 @@
 // The form for reporting a job to the site's operator. Reporting also blocks the job here
 // immediately.
 import { useState, type FormEvent } from 'react';
-import type { JobSummary } from '../../kernel/protocol/contracts/ledger.ts';
+import type { JobSummary } from '../../protocol/contracts/ledger.ts';
 import {
   reportReasons,
   reportCharsMax,
   type ReportReason,
-} from '../../kernel/protocol/operator/deny-list.ts';
+} from '../../protocol/operator/deny-list.ts';
 import { Checkbox } from '../components/form-fields.tsx';
 import { useCommand, useDeps } from '../shell/deps.ts';
 import { Notice } from '../shell/shell.tsx';

@@ -1,5 +1,5 @@
-import { groupNameOf } from '../../kernel/lib/identity/generated-names.ts';
-import { isHex32 } from '../../kernel/lib/ids.ts';
+import { groupNameOf } from '../../lib/identity/generated-names.ts';
+import { isHex32 } from '../../lib/ids.ts';
 import { useDeps, useSnapshot } from '../shell/deps.ts';
 import { useLabelOf } from '../shell/use-label-of.ts';
 import { useReceipts } from '../shell/use-receipts.ts';

@@ -1,7 +1,7 @@
 // The network's totals, and a chart of its offered and busy cores.
 import { useState } from 'react';
 import { count, formatSignificant } from '../../data/text/format.ts';
-import type { Roster } from '../../kernel/protocol/contracts/roster.ts';
+import type { Roster } from '../../protocol/contracts/roster.ts';
 import { useSnapshot } from '../shell/deps.ts';
 import {
   capacitySpans,

@@ -1,15 +1,15 @@
 // A job's vector clock as each machine of this group holds it.
 import { useCallback } from 'react';
-import { IntervalClock } from '../../kernel/lib/distributed/interval-clock.ts';
-import type { JobId } from '../../kernel/lib/ids.ts';
-import { nameOf } from '../../kernel/lib/identity/generated-names.ts';
-import type { Member } from '../../kernel/protocol/contracts/membership.ts';
-import type { VectorClock } from '../../kernel/protocol/jobs/ledger-event.ts';
+import { IntervalClock } from '../../lib/distributed/interval-clock.ts';
+import type { JobId } from '../../lib/ids.ts';
+import { nameOf } from '../../lib/identity/generated-names.ts';
+import type { Member } from '../../protocol/contracts/membership.ts';
+import type { VectorClock } from '../../protocol/jobs/ledger-event.ts';
 import { count, plural } from '../../data/text/format.ts';
 import { PeerName, Pill, Skeleton } from '../components/widgets.tsx';
 import { useDeps } from '../shell/deps.ts';
 import { usePolled } from '../shell/use-polled.ts';
-import { machinesOf } from '../../kernel/protocol/donors/machines.ts';
+import { machinesOf } from '../../protocol/donors/machines.ts';
 import { toneOfRelation } from './neighbour-messages.ts';
 
 const authorsShown = 6;

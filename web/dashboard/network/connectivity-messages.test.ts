@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { obstacles } from '../../kernel/protocol/contracts/network.ts';
+import { obstacles } from '../../protocol/contracts/network.ts';
 import { formatUnreachable } from './connectivity-messages.ts';
 
 it('reports unreachable tabs with the cause and a remedy', () => {

@@ -1,6 +1,6 @@
 // Describes the routes of this tab's links, and gives advice when peers cannot be reached.
-import type { LinkRoute } from '../../kernel/protocol/contracts/network.ts';
-import { obstacleAdvice } from '../../kernel/protocol/contracts/obstacle-advice.ts';
+import type { LinkRoute } from '../../protocol/contracts/network.ts';
+import { obstacleAdvice } from '../../protocol/contracts/obstacle-advice.ts';
 import type { Connectivity } from '../sources/network-source.ts';
 
 export const emptyConnectivity: Connectivity = { links: new Map(), unreached: 0, obstacle: null };

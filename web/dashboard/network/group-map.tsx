@@ -1,8 +1,8 @@
 import { useMemo, type KeyboardEvent } from 'react';
-import { nameOf } from '../../kernel/lib/identity/generated-names.ts';
-import type { Neighbour } from '../../kernel/protocol/contracts/groups.ts';
-import type { Member } from '../../kernel/protocol/contracts/membership.ts';
-import { machinesOf, type Machine } from '../../kernel/protocol/donors/machines.ts';
+import { nameOf } from '../../lib/identity/generated-names.ts';
+import type { Neighbour } from '../../protocol/contracts/groups.ts';
+import type { Member } from '../../protocol/contracts/membership.ts';
+import { machinesOf, type Machine } from '../../protocol/donors/machines.ts';
 import { useSnapshot } from '../shell/deps.ts';
 import { useLabelOf } from '../shell/use-label-of.ts';
 import { plural } from '../../data/text/format.ts';

@@ -1,7 +1,7 @@
 import { useCallback, useState } from 'react';
-import type { GroupId } from '../../kernel/lib/ids.ts';
-import { groupNameOf } from '../../kernel/lib/identity/generated-names.ts';
-import type { Roster } from '../../kernel/protocol/contracts/roster.ts';
+import type { GroupId } from '../../lib/ids.ts';
+import { groupNameOf } from '../../lib/identity/generated-names.ts';
+import type { Roster } from '../../protocol/contracts/roster.ts';
 import { usePolled } from '../shell/use-polled.ts';
 import { FilterField } from '../components/filter-field.tsx';
 import { SegmentedBar, PeerName, Pill, Skeleton } from '../components/widgets.tsx';

@@ -1,6 +1,6 @@
 import { memo, type ReactNode } from 'react';
-import type { GroupId } from '../../kernel/lib/ids.ts';
-import { groupNameOf } from '../../kernel/lib/identity/generated-names.ts';
+import type { GroupId } from '../../lib/ids.ts';
+import { groupNameOf } from '../../lib/identity/generated-names.ts';
 import { plural } from '../../data/text/format.ts';
 import { useHeld } from '../components/use-held.ts';
 import { PeerName, Pill, type Tone } from '../components/widgets.tsx';

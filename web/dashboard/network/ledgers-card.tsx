@@ -1,8 +1,8 @@
 import { useEffect, useState } from 'react';
-import { groupNameOf } from '../../kernel/lib/identity/generated-names.ts';
-import type { Neighbour } from '../../kernel/protocol/contracts/groups.ts';
-import type { ClockRelationOfJob, JobSummary } from '../../kernel/protocol/contracts/ledger.ts';
-import type { Member } from '../../kernel/protocol/contracts/membership.ts';
+import { groupNameOf } from '../../lib/identity/generated-names.ts';
+import type { Neighbour } from '../../protocol/contracts/groups.ts';
+import type { ClockRelationOfJob, JobSummary } from '../../protocol/contracts/ledger.ts';
+import type { Member } from '../../protocol/contracts/membership.ts';
 import { useDisplayStatus } from '../components/use-display-status.ts';
 import { usePager } from '../components/pager.tsx';
 import { JobStateBadge, Pill } from '../components/widgets.tsx';

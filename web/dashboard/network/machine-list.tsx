@@ -1,7 +1,7 @@
 // One list of the machines of all groups, which can be searched, filtered and sorted.
 import { memo } from 'react';
 import { count, duration, formatSignificant, plural } from '../../data/text/format.ts';
-import type { Roster, RosterMachine } from '../../kernel/protocol/contracts/roster.ts';
+import type { Roster, RosterMachine } from '../../protocol/contracts/roster.ts';
 import { FilterField } from '../components/filter-field.tsx';
 import { usePager } from '../components/pager.tsx';
 import { TableHead } from '../components/table-head.tsx';

@@ -1,7 +1,7 @@
 // The rows of the list of machines, and how they are filtered and sorted. Pure.
-import { nameOf } from '../../kernel/lib/identity/generated-names.ts';
-import type { Roster, RosterMachine } from '../../kernel/protocol/contracts/roster.ts';
-import type { PeerState } from '../../kernel/protocol/donors/peer-state.ts';
+import { nameOf } from '../../lib/identity/generated-names.ts';
+import type { Roster, RosterMachine } from '../../protocol/contracts/roster.ts';
+import type { PeerState } from '../../protocol/donors/peer-state.ts';
 import { foldName } from '../formatting/fold-name.ts';
 import { lastMoveOf, type NetworkHistory } from '../sources/network-history.ts';
 import { departedOf, unobservedMs, type Sighting } from '../sources/roster-changes.ts';

@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest';
-import type { Neighbour } from '../../kernel/protocol/contracts/groups.ts';
-import type { ClockRelationOfJob } from '../../kernel/protocol/contracts/ledger.ts';
-import { groupId, jobId, makePeerId } from '../../kernel/lib/ids.ts';
-import { identityId } from '../../kernel/lib/ids.ts';
+import type { Neighbour } from '../../protocol/contracts/groups.ts';
+import type { ClockRelationOfJob } from '../../protocol/contracts/ledger.ts';
+import { groupId, jobId, makePeerId } from '../../lib/ids.ts';
+import { identityId } from '../../lib/ids.ts';
 import {
   describeNeighbourLoad,
   describeNeighbour,

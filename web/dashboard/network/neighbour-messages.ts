@@ -1,7 +1,7 @@
 // The Network page's messages about neighbouring groups and how their ledgers compare with ours.
-import type { Neighbour } from '../../kernel/protocol/contracts/groups.ts';
-import type { ClockRelationOfJob } from '../../kernel/protocol/contracts/ledger.ts';
-import { evictOldest } from '../../kernel/lib/collections/evict-oldest.ts';
+import type { Neighbour } from '../../protocol/contracts/groups.ts';
+import type { ClockRelationOfJob } from '../../protocol/contracts/ledger.ts';
+import { evictOldest } from '../../lib/collections/evict-oldest.ts';
 import type { Tone } from '../components/widgets.tsx';
 import { formatEstimate, count, plural } from '../../data/text/format.ts';
 

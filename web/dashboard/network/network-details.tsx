@@ -1,10 +1,10 @@
 // The lower part of the Network page: the map, the selected peer, the history and the ledgers.
 import { useEffect } from 'react';
-import { groupNameOf } from '../../kernel/lib/identity/generated-names.ts';
-import { peerBelongsTo, peerId } from '../../kernel/lib/ids.ts';
-import type { Neighbour } from '../../kernel/protocol/contracts/groups.ts';
-import type { Roster } from '../../kernel/protocol/contracts/roster.ts';
-import { machinesOf } from '../../kernel/protocol/donors/machines.ts';
+import { groupNameOf } from '../../lib/identity/generated-names.ts';
+import { peerBelongsTo, peerId } from '../../lib/ids.ts';
+import type { Neighbour } from '../../protocol/contracts/groups.ts';
+import type { Roster } from '../../protocol/contracts/roster.ts';
+import { machinesOf } from '../../protocol/donors/machines.ts';
 import { Pill } from '../components/widgets.tsx';
 import { useDeps, useNow, useSnapshot } from '../shell/deps.ts';
 import { usePolled } from '../shell/use-polled.ts';

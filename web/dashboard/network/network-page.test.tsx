@@ -1,9 +1,9 @@
 import { fireEvent } from '@testing-library/dom';
 import { expect, test, vi } from 'vitest';
 import { openCrowdedNetwork } from '../../client/sdk/testing/crowded-network.ts';
-import { namesContract } from '../../kernel/protocol/contracts/names.ts';
-import { resourcesContract } from '../../kernel/protocol/contracts/resources.ts';
-import { groupNameOf } from '../../kernel/lib/identity/generated-names.ts';
+import { namesContract } from '../../protocol/contracts/names.ts';
+import { resourcesContract } from '../../protocol/contracts/resources.ts';
+import { groupNameOf } from '../../lib/identity/generated-names.ts';
 import { scriptedSandbox } from '../../kernel/testing/scripted-sandbox.ts';
 import { TestNetwork, tripleIn, type Tab } from '../../client/sdk/testing/test-network.ts';
 import { formatDateTime } from '../formatting/date-time.ts';

@@ -1,9 +1,9 @@
 // The Network page: the totals, the machines of all groups, and below them the details.
 import { useCallback, useState } from 'react';
 import { count, plural } from '../../data/text/format.ts';
-import { groupNameOf } from '../../kernel/lib/identity/generated-names.ts';
-import type { GroupId } from '../../kernel/lib/ids.ts';
-import type { Roster } from '../../kernel/protocol/contracts/roster.ts';
+import { groupNameOf } from '../../lib/identity/generated-names.ts';
+import type { GroupId } from '../../lib/ids.ts';
+import type { Roster } from '../../protocol/contracts/roster.ts';
 import { Skeleton } from '../components/widgets.tsx';
 import { useDeps, useSnapshot } from '../shell/deps.ts';
 import { Heading } from '../shell/router.tsx';

@@ -1,10 +1,10 @@
 // Detail cards for the selected peer, of this group or of another one.
 import { useEffect, useState, type ReactNode } from 'react';
-import { groupNameOf, nameOf } from '../../kernel/lib/identity/generated-names.ts';
-import type { DonorWork } from '../../kernel/protocol/contracts/ledger.ts';
-import type { Member } from '../../kernel/protocol/contracts/membership.ts';
-import type { RosterMachine } from '../../kernel/protocol/contracts/roster.ts';
-import { describePeerState } from '../../kernel/protocol/donors/peer-state.ts';
+import { groupNameOf, nameOf } from '../../lib/identity/generated-names.ts';
+import type { DonorWork } from '../../protocol/contracts/ledger.ts';
+import type { Member } from '../../protocol/contracts/membership.ts';
+import type { RosterMachine } from '../../protocol/contracts/roster.ts';
+import { describePeerState } from '../../protocol/donors/peer-state.ts';
 import { PeerName, Pill } from '../components/widgets.tsx';
 import { useDeps, useSnapshot } from '../shell/deps.ts';
 import { bytes, count, formatItemRange, plural, rate } from '../../data/text/format.ts';

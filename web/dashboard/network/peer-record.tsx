@@ -1,5 +1,5 @@
-import type { IdentityId } from '../../kernel/lib/ids.ts';
-import { isBarred, type DonorWork } from '../../kernel/protocol/contracts/ledger.ts';
+import type { IdentityId } from '../../lib/ids.ts';
+import { isBarred, type DonorWork } from '../../protocol/contracts/ledger.ts';
 import { plural } from '../../data/text/format.ts';
 import { formatDateTime } from '../formatting/date-time.ts';
 import { useSnapshot } from '../shell/deps.ts';

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
-import type { Running } from '../../kernel/protocol/contracts/executor.ts';
-import type { Offer } from '../../kernel/protocol/donors/offer.ts';
+import type { Running } from '../../protocol/contracts/executor.ts';
+import type { Offer } from '../../protocol/donors/offer.ts';
 import { fakeOffer } from '../../kernel/testing/fake-resources.ts';
 import { activeParts, peerStatusOf, remotePeerStatus, withLiveWork } from './peer-status.ts';
 

@@ -1,12 +1,12 @@
 // A peer's status as a label, a colour and a shape, so that no status is conveyed by colour alone.
-import type { Running } from '../../kernel/protocol/contracts/executor.ts';
-import type { MemberState, Neighbour } from '../../kernel/protocol/contracts/groups.ts';
-import type { Member } from '../../kernel/protocol/contracts/membership.ts';
+import type { Running } from '../../protocol/contracts/executor.ts';
+import type { MemberState, Neighbour } from '../../protocol/contracts/groups.ts';
+import type { Member } from '../../protocol/contracts/membership.ts';
 import {
   peerStateOf,
   type ObservedPeer,
   type PeerState,
-} from '../../kernel/protocol/donors/peer-state.ts';
+} from '../../protocol/donors/peer-state.ts';
 import type { Tone } from '../components/widgets.tsx';
 
 /**

@@ -2,7 +2,7 @@ import { fireEvent } from '@testing-library/dom';
 import { readFileSync } from 'node:fs';
 import { expect, test, vi } from 'vitest';
 import { casesFor, table } from '../../client/node/testing/shared-folder-cases.ts';
-import type { Bus } from '../../kernel/service.ts';
+import type { Bus } from '../../platform/service.ts';
 import { templates } from '../samples/templates.ts';
 import { evaluatingSandbox } from '../../client/sdk/testing/evaluating-sandbox.ts';
 import { TestNetwork, tripleIn } from '../../client/sdk/testing/test-network.ts';

@@ -1,5 +1,5 @@
 // The New job page: lays out the form, validates it, and submits it.
-import { markedLink } from '../../kernel/lib/identity/private-link.ts';
+import { markedLink } from '../../lib/identity/private-link.ts';
 import { useEffect, useRef, useState, type FormEvent } from 'react';
 import { flushSync } from 'react-dom';
 import { takesOption } from '../../client/api/runtimes.ts';

@@ -1,15 +1,15 @@
 // The console's Access tab: who may submit jobs and host apps.
 import { useId, useState } from 'react';
-import { identityId } from '../../kernel/lib/ids.ts';
-import { nameOf } from '../../kernel/lib/identity/generated-names.ts';
+import { identityId } from '../../lib/ids.ts';
+import { nameOf } from '../../lib/identity/generated-names.ts';
 import {
   contactCharsMax,
   rights,
   rightLabels,
   type AccessList,
   type Right,
-} from '../../kernel/protocol/operator/access-list.ts';
-import { accessListKind } from '../../kernel/protocol/operator/signed-lists.ts';
+} from '../../protocol/operator/access-list.ts';
+import { accessListKind } from '../../protocol/operator/signed-lists.ts';
 import { withoutId } from '../moderation/id-lists.ts';
 import { ConfirmRow } from '../components/confirm-button.tsx';
 import { ConfirmDialog } from '../components/confirm-dialog.tsx';

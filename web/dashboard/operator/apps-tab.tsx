@@ -1,6 +1,6 @@
 // The console's Apps tab: the apps that belong to the operator's key, and those that others host.
 import { useState, useCallback } from 'react';
-import type { DeniedState } from '../../kernel/protocol/contracts/abuse.ts';
+import type { DeniedState } from '../../protocol/contracts/abuse.ts';
 import type { AppInfo, Apps } from '../../client/api/app-types.ts';
 import { AppStatusPill, AppTable } from '../apps/app-table.tsx';
 import { HostForm } from '../apps/host-form.tsx';

@@ -1,12 +1,12 @@
 // The dialog that adds a job, an app, its code or its owner to the deny list.
 import { useState } from 'react';
-import { nameOf } from '../../kernel/lib/identity/generated-names.ts';
+import { nameOf } from '../../lib/identity/generated-names.ts';
 import {
   deniedWorkKinds,
   type DeniedWorkKind,
   type DenyEntry,
-} from '../../kernel/protocol/operator/deny-list.ts';
-import { denyListKind } from '../../kernel/protocol/operator/signed-lists.ts';
+} from '../../protocol/operator/deny-list.ts';
+import { denyListKind } from '../../protocol/operator/signed-lists.ts';
 import { ConfirmDialog } from '../components/confirm-dialog.tsx';
 import { Field } from '../components/form-fields.tsx';
 import type { OperatorSession } from '../sources/operator-session.ts';

@@ -1,8 +1,8 @@
 import { expect, test, vi } from 'vitest';
-import { nameOf } from '../../kernel/lib/identity/generated-names.ts';
-import { encodeWire } from '../../kernel/lib/encoding/wire-codec.ts';
-import { abuseContract } from '../../kernel/protocol/contracts/abuse.ts';
-import type { Report } from '../../kernel/protocol/operator/deny-list.ts';
+import { nameOf } from '../../lib/identity/generated-names.ts';
+import { encodeWire } from '../../lib/encoding/wire-codec.ts';
+import { abuseContract } from '../../protocol/contracts/abuse.ts';
+import type { Report } from '../../protocol/operator/deny-list.ts';
 import { someIdentity } from '../../kernel/testing/fake-jobs.ts';
 import { FakeOperatorClient, operatorKey } from '../../kernel/testing/fake-operator.ts';
 import { listSandbox } from '../../kernel/testing/list-app-sandbox.ts';

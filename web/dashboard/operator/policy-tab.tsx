@@ -6,8 +6,8 @@ import {
   withMinimumVersion,
   withoutApproval,
   type CodePolicy,
-} from '../../kernel/protocol/operator/code-policy.ts';
-import { codePolicyKind } from '../../kernel/protocol/operator/signed-lists.ts';
+} from '../../protocol/operator/code-policy.ts';
+import { codePolicyKind } from '../../protocol/operator/signed-lists.ts';
 import { useApps } from '../apps/use-apps.ts';
 import { ConfirmRow } from '../components/confirm-button.tsx';
 import {

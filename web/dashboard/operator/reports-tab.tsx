@@ -1,6 +1,6 @@
 // The console's Reports tab: donors' reports and the deny list.
 import { useCallback, useId, useState } from 'react';
-import { nameOf } from '../../kernel/lib/identity/generated-names.ts';
+import { nameOf } from '../../lib/identity/generated-names.ts';
 import {
   deniedByLink,
   deniedKinds,
@@ -9,8 +9,8 @@ import {
   type DeniedKind,
   type DenyEntry,
   type Report,
-} from '../../kernel/protocol/operator/deny-list.ts';
-import { denyListKind } from '../../kernel/protocol/operator/signed-lists.ts';
+} from '../../protocol/operator/deny-list.ts';
+import { denyListKind } from '../../protocol/operator/signed-lists.ts';
 import { usePolled } from '../shell/use-polled.ts';
 import { useWallClock } from '../shell/use-wall-clock.ts';
 import { ConfirmRow } from '../components/confirm-button.tsx';

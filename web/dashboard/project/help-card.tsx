@@ -1,9 +1,9 @@
 // Lets a visitor start and stop helping with somebody else's job.
 import { useState } from 'react';
-import type { IdentityId } from '../../kernel/lib/ids.ts';
-import { hasEnded } from '../../kernel/lib/jobs/terminal-states.ts';
-import type { JobSummary } from '../../kernel/protocol/contracts/ledger.ts';
-import type { ResourceState } from '../../kernel/protocol/contracts/resources.ts';
+import type { IdentityId } from '../../lib/ids.ts';
+import { hasEnded } from '../../protocol/jobs/terminal-states.ts';
+import type { JobSummary } from '../../protocol/contracts/ledger.ts';
+import type { ResourceState } from '../../protocol/contracts/resources.ts';
 import { ErrorMessage } from '../components/form-fields.tsx';
 import { Steady } from '../components/steady.tsx';
 import { donationStatusOf } from '../donate/donation-status.ts';

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
-import { identityId } from '../../kernel/lib/ids.ts';
-import { defaultLimits } from '../../kernel/protocol/contracts/default-limits.ts';
-import { followMax } from '../../kernel/protocol/contracts/resources.ts';
+import { identityId } from '../../lib/ids.ts';
+import { defaultLimits } from '../../protocol/contracts/default-limits.ts';
+import { followMax } from '../../protocol/contracts/resources.ts';
 import { helpsOthersAtFirst, limitsToHelp } from './help-choice.ts';
 
 const person = (n: number) => identityId(n.toString(16).padStart(64, '0'));

@@ -1,12 +1,8 @@
 // Translates a visitor's wish to help one job into the donor's limits. Lull follows people, not
 // jobs, so helping a job means following its submitter. Pure.
-import type { IdentityId } from '../../kernel/lib/ids.ts';
-import {
-  followMax,
-  type Limits,
-  type ResourceState,
-} from '../../kernel/protocol/contracts/resources.ts';
-import { filterReasonOf } from '../../kernel/protocol/contracts/job-filter.ts';
+import type { IdentityId } from '../../lib/ids.ts';
+import { followMax, type Limits, type ResourceState } from '../../protocol/contracts/resources.ts';
+import { filterReasonOf } from '../../protocol/contracts/job-filter.ts';
 
 type Donor = Pick<ResourceState, 'donating' | 'consent' | 'limits'>;
 type HelpedJob = Parameters<typeof filterReasonOf>[0];

@@ -1,8 +1,8 @@
 // Asks a visitor of a job's page for consent to donate.
 import { useState } from 'react';
-import { sanitizeDisplayName } from '../../kernel/lib/identity/sanitize-display-name.ts';
-import type { JobManifest } from '../../kernel/protocol/jobs/job-manifest.ts';
-import type { ResourceState } from '../../kernel/protocol/contracts/resources.ts';
+import { sanitizeDisplayName } from '../../lib/identity/sanitize-display-name.ts';
+import type { JobManifest } from '../../protocol/jobs/job-manifest.ts';
+import type { ResourceState } from '../../protocol/contracts/resources.ts';
 import { Dialog } from '../components/dialog.tsx';
 import { ErrorMessage } from '../components/form-fields.tsx';
 import { RelayOnlyField } from '../donate/limits/relay-only-field.tsx';

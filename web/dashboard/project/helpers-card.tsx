@@ -1,10 +1,10 @@
 // Who has helped with a job, and the visitor's own part of it.
 import { useCallback } from 'react';
 import type { Job, Overview } from '../../client/api/types.ts';
-import type { Team } from '../../kernel/lib/identity/team-link-and-mark.ts';
-import { totalCount } from '../../kernel/lib/jobs/item-counts.ts';
-import { hasEnded } from '../../kernel/lib/jobs/terminal-states.ts';
-import { quorumOf, type JobManifest } from '../../kernel/protocol/jobs/job-manifest.ts';
+import type { Team } from '../../lib/identity/team-link-and-mark.ts';
+import { totalCount } from '../../protocol/jobs/item-counts.ts';
+import { hasEnded } from '../../protocol/jobs/terminal-states.ts';
+import { quorumOf, type JobManifest } from '../../protocol/jobs/job-manifest.ts';
 import { count, percent, plural } from '../../data/text/format.ts';
 import { TableHead } from '../components/table-head.tsx';
 import { PeerName, Skeleton } from '../components/widgets.tsx';

@@ -1,4 +1,4 @@
-import type { IdentityId } from '../../kernel/lib/ids.ts';
+import type { IdentityId } from '../../lib/ids.ts';
 import { plural } from '../../data/text/format.ts';
 import { Checkbox } from '../components/form-fields.tsx';
 import { useLabelOf } from '../shell/use-label-of.ts';

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { identityId } from '../../kernel/lib/ids.ts';
+import { identityId } from '../../lib/ids.ts';
 import { TestNetwork, tripleIn, type Tab } from '../../client/sdk/testing/test-network.ts';
 import { navigate } from '../shell/router.tsx';
 import { openPage, pageSnapshots } from '../testing/test-page.ts';

@@ -1,4 +1,4 @@
-import type { JobManifest } from '../../kernel/protocol/jobs/job-manifest.ts';
+import type { JobManifest } from '../../protocol/jobs/job-manifest.ts';
 import { Purpose } from '../components/job-purpose.tsx';
 
 /** A job's purpose as a visitor reads it: anyone can submit a job under any name. */

@@ -1,6 +1,6 @@
 // Confirms a change of identity, and says what becomes of the current one.
 import type { ReactNode } from 'react';
-import { nameOf } from '../../kernel/lib/identity/generated-names.ts';
+import { nameOf } from '../../lib/identity/generated-names.ts';
 import { ConfirmDialog } from '../components/confirm-dialog.tsx';
 import { useSnapshot } from '../shell/deps.ts';
 import { identitySwitchMessages } from './messages.ts';

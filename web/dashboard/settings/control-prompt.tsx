@@ -1,6 +1,6 @@
 // Asks before this browser takes the identity and the network in a link of `lull open`.
 import { useCallback, useSyncExternalStore } from 'react';
-import { nameOf } from '../../kernel/lib/identity/generated-names.ts';
+import { nameOf } from '../../lib/identity/generated-names.ts';
 import { networkDisplayName } from '../formatting/network-names.ts';
 import { useDeps } from '../shell/deps.ts';
 import { Notice } from '../shell/shell.tsx';

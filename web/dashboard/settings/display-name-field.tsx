@@ -1,9 +1,9 @@
 import { useState } from 'react';
-import { nameOf } from '../../kernel/lib/identity/generated-names.ts';
+import { nameOf } from '../../lib/identity/generated-names.ts';
 import {
   displayNameCharsMax,
   sanitizeDisplayName,
-} from '../../kernel/lib/identity/sanitize-display-name.ts';
+} from '../../lib/identity/sanitize-display-name.ts';
 import { LineForm } from '../components/line-form.tsx';
 import { useDeps } from '../shell/deps.ts';
 

@@ -1,6 +1,6 @@
 // Cards for viewing, exporting, importing and switching identities.
 import { useId, useState, type FormEvent } from 'react';
-import { nameOf } from '../../kernel/lib/identity/generated-names.ts';
+import { nameOf } from '../../lib/identity/generated-names.ts';
 import { ChooseFiles } from '../components/choose-files.tsx';
 import { CopyButton } from '../components/copy-button.tsx';
 import { save } from '../downloads/save-blob.ts';

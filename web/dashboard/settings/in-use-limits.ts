@@ -1,5 +1,5 @@
 // The limits that apply once the user agrees to compute while using the machine.
-import type { Limits } from '../../kernel/protocol/contracts/resources.ts';
+import type { Limits } from '../../protocol/contracts/resources.ts';
 
 /**
  * At least one core while in use, and also on battery, since few laptops in a classroom are plugged

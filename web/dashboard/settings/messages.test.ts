@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { nameOf } from '../../kernel/lib/identity/generated-names.ts';
+import { nameOf } from '../../lib/identity/generated-names.ts';
 import { otherNetworkHint, networkDisplayName } from '../formatting/network-names.ts';
 import { identitySwitchMessages, settingsPageHeading, networkSwitchMessages } from './messages.ts';
 

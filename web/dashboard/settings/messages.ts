@@ -1,6 +1,6 @@
 // The Settings page's messages.
-import type { SavedNetwork } from '../../kernel/lib/identity/invite-link.ts';
-import { nameOf } from '../../kernel/lib/identity/generated-names.ts';
+import type { SavedNetwork } from '../../lib/identity/invite-link.ts';
+import { nameOf } from '../../lib/identity/generated-names.ts';
 import { plural } from '../../data/text/format.ts';
 import { networkDisplayName } from '../formatting/network-names.ts';
 

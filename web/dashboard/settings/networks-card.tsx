@@ -3,7 +3,7 @@ import {
   networkTitleCharsMax,
   networkTitleOf,
   type SavedNetwork,
-} from '../../kernel/lib/identity/invite-link.ts';
+} from '../../lib/identity/invite-link.ts';
 import { ConfirmDialog } from '../components/confirm-dialog.tsx';
 import { LineForm } from '../components/line-form.tsx';
 import { Pill } from '../components/widgets.tsx';

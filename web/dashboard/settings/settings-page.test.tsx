@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { nameOf } from '../../kernel/lib/identity/generated-names.ts';
-import { inviteFragment, privateSiteMessage } from '../../kernel/lib/identity/invite-link.ts';
+import { nameOf } from '../../lib/identity/generated-names.ts';
+import { inviteFragment, privateSiteMessage } from '../../lib/identity/invite-link.ts';
 import { someIdentity } from '../../kernel/testing/fake-jobs.ts';
 import { TestNetwork } from '../../client/sdk/testing/test-network.ts';
 import { openPage, pageSnapshots, publicProfile } from '../testing/test-page.ts';

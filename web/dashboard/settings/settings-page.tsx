@@ -1,7 +1,7 @@
 // The Settings page: networks and identities.
 import { useCallback, useEffect, useState } from 'react';
 import { version } from '../../../package.json';
-import { nameOf } from '../../kernel/lib/identity/generated-names.ts';
+import { nameOf } from '../../lib/identity/generated-names.ts';
 import { userMessageOf, useDeps } from '../shell/deps.ts';
 import { Heading } from '../shell/router.tsx';
 import { Notice } from '../shell/shell.tsx';

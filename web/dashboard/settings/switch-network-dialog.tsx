@@ -1,5 +1,5 @@
 // Confirms switching to another network, which interrupts donating.
-import type { SavedNetwork } from '../../kernel/lib/identity/invite-link.ts';
+import type { SavedNetwork } from '../../lib/identity/invite-link.ts';
 import { ConfirmDialog } from '../components/confirm-dialog.tsx';
 import { useDeps, useSnapshot } from '../shell/deps.ts';
 import { networkSwitchMessages } from './messages.ts';

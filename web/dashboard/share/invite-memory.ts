@@ -1,7 +1,7 @@
 // Remembers what the user last wrote into an invitation to each network.
 import * as v from 'valibot';
 import { localStorageIfAllowed } from '../../adapters/storage/site-data.ts';
-import type { InviteOptions } from '../../kernel/lib/identity/invite-link.ts';
+import type { InviteOptions } from '../../lib/identity/invite-link.ts';
 
 const keyOf = (network: string) => `lull-invite~${network}`;
 const storedSchema = v.pipe(

@@ -1,5 +1,5 @@
 import { Notice } from '../shell/shell.tsx';
-import { isLoopbackHostname } from '../../kernel/lib/is-loopback-hostname.ts';
+import { isLoopbackHostname } from '../../lib/is-loopback-hostname.ts';
 
 /** Warns beside a shareable link that a loopback address works only on this machine. */
 export function LoopbackNotice() {

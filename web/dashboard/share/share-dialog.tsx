@@ -6,7 +6,7 @@ import {
   senderCharsMax,
   type InviteOptions,
   type SavedNetwork,
-} from '../../kernel/lib/identity/invite-link.ts';
+} from '../../lib/identity/invite-link.ts';
 import { CopyButton } from '../components/copy-button.tsx';
 import { Dialog } from '../components/dialog.tsx';
 import { Checkbox, Field } from '../components/form-fields.tsx';

@@ -1,4 +1,4 @@
-import { markedLink } from '../../kernel/lib/identity/private-link.ts';
+import { markedLink } from '../../lib/identity/private-link.ts';
 import { useDeps } from '../shell/deps.ts';
 
 /** The link to a page of the current network. In a private one, it opens only for members. */

@@ -1,7 +1,7 @@
 // Detects that the server has a newer site than this page. The page offers a reload, and an
 // unattended donor tab reloads by itself: one that stays open for weeks would otherwise never get
 // fixes, and would eventually be incompatible with its peers.
-import type { Clock, Random } from '../../kernel/platform.ts';
+import type { Clock, Random } from '../../platform/ports.ts';
 import type { DashboardSnapshot, SnapshotStore } from '../snapshot-store.ts';
 
 /** Each tab waits a random time between these, so that a group does not reload all at once. */

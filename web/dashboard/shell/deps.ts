@@ -1,7 +1,7 @@
 // The dependencies that pages get through React context, and the hooks that most pages use.
 import { createContext, useContext, useEffect, useState } from 'react';
 import { useStore } from 'zustand';
-import type { JobSelection, JobSummary } from '../../kernel/protocol/contracts/ledger.ts';
+import type { JobSelection, JobSummary } from '../../protocol/contracts/ledger.ts';
 import type { pythonPackages } from '../../client/sdk/runtimes/python-packages.ts';
 import type { PartialReducer } from '../../client/sdk/jobs/partial-reduce.ts';
 import type { BundleScript } from '../../client/bundler/page/script-bundle.ts';

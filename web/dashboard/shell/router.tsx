@@ -6,7 +6,7 @@ import {
   type AnchorHTMLAttributes,
   type MouseEvent,
 } from 'react';
-import { markedLike } from '../../kernel/lib/identity/private-link.ts';
+import { markedLike } from '../../lib/identity/private-link.ts';
 import { isFocusAdrift } from './keep-focus.ts';
 import { setPageTitle } from './tab-title.ts';
 

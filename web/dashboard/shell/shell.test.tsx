@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { TestNetwork } from '../../client/sdk/testing/test-network.ts';
-import { privateSiteMessage } from '../../kernel/lib/identity/invite-link.ts';
+import { privateSiteMessage } from '../../lib/identity/invite-link.ts';
 import { openPage, pageSnapshots } from '../testing/test-page.ts';
 
 test('a tab says that its invite link has been replaced, also while it has peers', async () => {

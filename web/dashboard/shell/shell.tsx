@@ -1,6 +1,6 @@
 import type { ReactNode } from 'react';
-import { replacedLinkMessage } from '../../kernel/lib/identity/invite-link.ts';
-import { formatDurationLong } from '../../kernel/lib/jobs/format-duration.ts';
+import { replacedLinkMessage } from '../../lib/identity/invite-link.ts';
+import { formatDurationLong } from '../../protocol/jobs/format-duration.ts';
 import { plural } from '../../data/text/format.ts';
 import { networkDisplayName } from '../formatting/network-names.ts';
 import { useDeps, useSnapshot } from './deps.ts';

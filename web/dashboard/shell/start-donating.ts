@@ -1,4 +1,4 @@
-import type { Limits } from '../../kernel/protocol/contracts/resources.ts';
+import type { Limits } from '../../protocol/contracts/resources.ts';
 import type { DashboardDeps } from './deps.ts';
 import { requestIdleDetection } from './idle-detection.ts';
 

@@ -1,5 +1,5 @@
 import { useRef, useState } from 'react';
-import type { Limits } from '../../kernel/protocol/contracts/resources.ts';
+import type { Limits } from '../../protocol/contracts/resources.ts';
 import { useCommand, useDeps } from './deps.ts';
 
 interface Edits {

@@ -1,6 +1,6 @@
 import { useEffect } from 'react';
-import { archiveAfterMs } from '../../kernel/limits.ts';
-import type { JobSelection } from '../../kernel/protocol/contracts/ledger.ts';
+import { archiveAfterMs } from '../../protocol/limits.ts';
+import type { JobSelection } from '../../protocol/contracts/ledger.ts';
 import { useDeps } from './deps.ts';
 
 /** Keeps these jobs in the snapshot, which otherwise lacks most finished ones. */

@@ -1,4 +1,4 @@
-import { nameOf } from '../../kernel/lib/identity/generated-names.ts';
+import { nameOf } from '../../lib/identity/generated-names.ts';
 import { hasNamesake } from '../formatting/namesakes.ts';
 import { useSnapshot } from './deps.ts';
 

@@ -1,10 +1,10 @@
 // Polls the roster into the snapshot store, from which the header, the Network page, the form and a
 // job's page all take their figures.
 import { useCallback } from 'react';
-import type { GroupId } from '../../kernel/lib/ids.ts';
-import { publicNetwork } from '../../kernel/lib/identity/network-key-derivation.ts';
-import type { Roster } from '../../kernel/protocol/contracts/roster.ts';
-import type { RosterTotals } from '../../kernel/protocol/contracts/roster-listing.ts';
+import type { GroupId } from '../../lib/ids.ts';
+import { publicNetwork } from '../../lib/identity/network-key-derivation.ts';
+import type { Roster } from '../../protocol/contracts/roster.ts';
+import type { RosterTotals } from '../../protocol/contracts/roster-listing.ts';
 import { withCapacity } from '../sources/capacity-history.ts';
 import { withRosterChanges, withSightings } from '../sources/roster-changes.ts';
 import { loadRosterMemory, saveRosterMemory } from '../sources/roster-memory.ts';

@@ -1,5 +1,5 @@
 import { useEffect } from 'react';
-import { leaseMs } from '../../kernel/protocol/contracts/dormancy.ts';
+import { leaseMs } from '../../protocol/contracts/dormancy.ts';
 import { useDeps, useSnapshot } from './deps.ts';
 
 /** For a view that is watched without being touched: while it is visible, the tab stays online. */

@@ -1,4 +1,4 @@
-import type { Running } from '../../kernel/protocol/contracts/executor.ts';
+import type { Running } from '../../protocol/contracts/executor.ts';
 
 /** The cores computing in this tab. Parts that wait, or are throttled, do not count. */
 export const countBusyCores = (running: readonly Pick<Running, 'phase' | 'throttled'>[]): number =>

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { testBus } from '../../client/sdk/testing/test-bus.ts';
-import type { Bus } from '../../kernel/service.ts';
+import type { Bus } from '../../platform/service.ts';
 import { callCodeReader } from '../../client/sdk/inputs/call-code-reader.ts';
 import { donorSource } from './donor-source.ts';
 

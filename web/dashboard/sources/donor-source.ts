@@ -1,21 +1,21 @@
 // The Donate page's kernel requests beyond the public API: limits, pausing, receipts and reports.
 import type { CallCode, callCodeReader } from '../../client/sdk/inputs/call-code-reader.ts';
 import type { catchUpJob } from '../../client/sdk/jobs/catch-up.ts';
-import { abuseContract } from '../../kernel/protocol/contracts/abuse.ts';
-import { membershipContract } from '../../kernel/protocol/contracts/membership.ts';
+import { abuseContract } from '../../protocol/contracts/abuse.ts';
+import { membershipContract } from '../../protocol/contracts/membership.ts';
 import {
   ledgerContract,
   type JobSelection,
   type JobSummary,
-} from '../../kernel/protocol/contracts/ledger.ts';
-import { resourcesContract, type Limits } from '../../kernel/protocol/contracts/resources.ts';
-import { schedulerContract, type Receipt } from '../../kernel/protocol/contracts/scheduler.ts';
-import type { JobId } from '../../kernel/lib/ids.ts';
-import { unwrap } from '../../kernel/lib/outcome.ts';
-import type { ReportReason } from '../../kernel/protocol/operator/deny-list.ts';
-import type { Bus } from '../../kernel/service.ts';
+} from '../../protocol/contracts/ledger.ts';
+import { resourcesContract, type Limits } from '../../protocol/contracts/resources.ts';
+import { schedulerContract, type Receipt } from '../../protocol/contracts/scheduler.ts';
+import type { JobId } from '../../lib/ids.ts';
+import { unwrap } from '../../lib/outcome.ts';
+import type { ReportReason } from '../../protocol/operator/deny-list.ts';
+import type { Bus } from '../../platform/service.ts';
 
-export type { Receipt } from '../../kernel/protocol/contracts/scheduler.ts';
+export type { Receipt } from '../../protocol/contracts/scheduler.ts';
 
 /** A report waits for the server. */
 const reportTimeoutMs = 30_000;

@@ -1,5 +1,5 @@
 import { expect, onTestFinished, test, vi } from 'vitest';
-import type { Running } from '../../kernel/protocol/contracts/executor.ts';
+import type { Running } from '../../protocol/contracts/executor.ts';
 import { bridgeGaps, donorWorkOf, gapMsMax, type DonorWork } from './donor-work.ts';
 
 const computing = { phase: 'running' } as Running;

@@ -1,5 +1,5 @@
 // Describes what this tab does with the parts that it holds, for its page and its title.
-import type { Running } from '../../kernel/protocol/contracts/executor.ts';
+import type { Running } from '../../protocol/contracts/executor.ts';
 import { countBusyCores } from './busy-cores.ts';
 
 export type DonorWork = 'computing' | 'throttled' | 'loading' | 'preparing' | 'none';

@@ -1,5 +1,5 @@
 import { expect, onTestFinished, test, vi } from 'vitest';
-import type { GroupView } from '../../kernel/protocol/contracts/membership.ts';
+import type { GroupView } from '../../protocol/contracts/membership.ts';
 import { GroupObserver } from './group-observer.ts';
 import type { NetworkHistory } from './network-history.ts';
 

@@ -1,14 +1,14 @@
 // Turns successive views of this tab's group and its neighbours into events of the network history.
 // Nobody announces a split or a merge: they show in who turns up where.
-import { evictOldest } from '../../kernel/lib/collections/evict-oldest.ts';
-import type { GroupId, IdentityId, PeerId } from '../../kernel/lib/ids.ts';
+import { evictOldest } from '../../lib/collections/evict-oldest.ts';
+import type { GroupId, IdentityId, PeerId } from '../../lib/ids.ts';
 import {
   groupMembersMax,
   neighboursMax,
   type GroupsView,
-} from '../../kernel/protocol/contracts/groups.ts';
-import { type GroupView, type Member } from '../../kernel/protocol/contracts/membership.ts';
-import { suspectAfterMs } from '../../kernel/limits.ts';
+} from '../../protocol/contracts/groups.ts';
+import { type GroupView, type Member } from '../../protocol/contracts/membership.ts';
+import { suspectAfterMs } from '../../protocol/limits.ts';
 import {
   withEvent,
   type NetworkChange,

@@ -1,6 +1,6 @@
 // The last hour as evenly spaced samples: how many cores were busy, or why none was.
-import type { ResourceState } from '../../kernel/protocol/contracts/resources.ts';
-import { reasonLabel } from '../../kernel/protocol/donors/idle-reasons.ts';
+import type { ResourceState } from '../../protocol/contracts/resources.ts';
+import { reasonLabel } from '../../protocol/donors/idle-reasons.ts';
 import type { DonorWork } from './donor-work.ts';
 
 export const activitySampleMs = 15_000;

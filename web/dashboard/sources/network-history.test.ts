@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { groupId, identityId, jobId } from '../../kernel/lib/ids.ts';
-import type { ClockRelationOfJob, JobSummary } from '../../kernel/protocol/contracts/ledger.ts';
+import { groupId, identityId, jobId } from '../../lib/ids.ts';
+import type { ClockRelationOfJob, JobSummary } from '../../protocol/contracts/ledger.ts';
 import {
   eventsPerKindMax,
   withConcurrency,

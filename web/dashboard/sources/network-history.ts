@@ -1,8 +1,8 @@
 // What this tab has seen happen in its network since it was opened, the latest first. The functions
 // return the same array if they change nothing.
-import type { GroupId, IdentityId, JobId } from '../../kernel/lib/ids.ts';
-import type { ObservedRepair } from '../../kernel/protocol/contracts/blocks.ts';
-import type { ClockRelationOfJob, JobSummary } from '../../kernel/protocol/contracts/ledger.ts';
+import type { GroupId, IdentityId, JobId } from '../../lib/ids.ts';
+import type { ObservedRepair } from '../../protocol/contracts/blocks.ts';
+import type { ClockRelationOfJob, JobSummary } from '../../protocol/contracts/ledger.ts';
 
 export type NetworkChange =
   | { readonly kind: 'entered'; readonly group: GroupId }

@@ -1,28 +1,28 @@
 // The Network page's kernel requests beyond the snapshots: peers' activity, ledger comparisons,
 // vector clocks, routes and the roster. They run only while the page is open.
-import { peerId, type GroupId, type JobId, type PeerId } from '../../kernel/lib/ids.ts';
-import { unwrap } from '../../kernel/lib/outcome.ts';
-import { rosterContract, type Roster } from '../../kernel/protocol/contracts/roster.ts';
-import type { RosterTotals } from '../../kernel/protocol/contracts/roster-listing.ts';
-import { blocksContract } from '../../kernel/protocol/contracts/blocks.ts';
-import { dormancyContract } from '../../kernel/protocol/contracts/dormancy.ts';
-import { executorContract, type Running } from '../../kernel/protocol/contracts/executor.ts';
+import { peerId, type GroupId, type JobId, type PeerId } from '../../lib/ids.ts';
+import { unwrap } from '../../lib/outcome.ts';
+import { rosterContract, type Roster } from '../../protocol/contracts/roster.ts';
+import type { RosterTotals } from '../../protocol/contracts/roster-listing.ts';
+import { blocksContract } from '../../protocol/contracts/blocks.ts';
+import { dormancyContract } from '../../protocol/contracts/dormancy.ts';
+import { executorContract, type Running } from '../../protocol/contracts/executor.ts';
 import {
   ledgerContract,
   type ClockRelationOfJob,
   type DonorWork,
-} from '../../kernel/protocol/contracts/ledger.ts';
-import { membershipContract } from '../../kernel/protocol/contracts/membership.ts';
-import { trackerContract, type GroupStatus } from '../../kernel/protocol/contracts/tracker.ts';
-import type { VectorClock } from '../../kernel/protocol/jobs/ledger-event.ts';
-import type { PublicationOf } from '../../kernel/protocol/contract.ts';
+} from '../../protocol/contracts/ledger.ts';
+import { membershipContract } from '../../protocol/contracts/membership.ts';
+import { trackerContract, type GroupStatus } from '../../protocol/contracts/tracker.ts';
+import type { VectorClock } from '../../protocol/jobs/ledger-event.ts';
+import type { PublicationOf } from '../../protocol/contract.ts';
 import {
   networkContract,
   type LinkRoute,
   type Obstacle,
-} from '../../kernel/protocol/contracts/network.ts';
-import type { Bus } from '../../kernel/service.ts';
-import { kernelContract, type ListedService } from '../../kernel/protocol/contracts/kernel.ts';
+} from '../../protocol/contracts/network.ts';
+import type { Bus } from '../../platform/service.ts';
+import { kernelContract, type ListedService } from '../../protocol/contracts/kernel.ts';
 
 export interface PeerActivity {
   /** null until the peer has responded. */

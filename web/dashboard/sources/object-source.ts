@@ -1,11 +1,11 @@
 // Queries the kernel about objects, and returns plain values to the components.
-import { isHex64, objectId, type IdentityId, type ObjectId } from '../../kernel/lib/ids.ts';
-import { blocksContract, objectsDroppedMax } from '../../kernel/protocol/contracts/blocks.ts';
-import type { ReplyOf } from '../../kernel/protocol/contract.ts';
-import type { Bus } from '../../kernel/service.ts';
+import { isHex64, objectId, type IdentityId, type ObjectId } from '../../lib/ids.ts';
+import { blocksContract, objectsDroppedMax } from '../../protocol/contracts/blocks.ts';
+import type { ReplyOf } from '../../protocol/contract.ts';
+import type { Bus } from '../../platform/service.ts';
 import type { ObjectRef } from '../../client/api/types.ts';
-import { findDeleter } from '../../kernel/find-deleter.ts';
-import { unwrap } from '../../kernel/lib/outcome.ts';
+import { findDeleter } from '../../platform/requests/find-deleter.ts';
+import { unwrap } from '../../lib/outcome.ts';
 
 type Page = ReplyOf<typeof blocksContract.listObjects>;
 export type ObjectInfo = Page['objects'][number];

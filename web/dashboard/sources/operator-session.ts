@@ -1,7 +1,7 @@
 // The console's operations once it has the operator's key. Every method rejects with a message for
 // the user.
-import type { Report } from '../../kernel/protocol/operator/deny-list.ts';
-import type { ListKind, Versioned } from '../../kernel/protocol/operator/signed-lists.ts';
+import type { Report } from '../../protocol/operator/deny-list.ts';
+import type { ListKind, Versioned } from '../../protocol/operator/signed-lists.ts';
 import type { Apps } from '../../client/api/app-types.ts';
 
 export interface OperatorSession {

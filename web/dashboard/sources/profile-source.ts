@@ -4,8 +4,8 @@ import type {
   InviteAnswer,
   InviteOptions,
   SavedNetwork,
-} from '../../kernel/lib/identity/invite-link.ts';
-import type { Machine } from '../../kernel/platform.ts';
+} from '../../lib/identity/invite-link.ts';
+import type { Machine } from '../../platform/ports.ts';
 
 /** An invite into another network than the current one. */
 export interface Invitation {

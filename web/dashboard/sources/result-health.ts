@@ -1,11 +1,11 @@
 // Measures how safely a job's results are stored, from the health of the objects that hold them.
-import { evictOldest } from '../../kernel/lib/collections/evict-oldest.ts';
-import { jobId, type ObjectId } from '../../kernel/lib/ids.ts';
-import { blocksContract } from '../../kernel/protocol/contracts/blocks.ts';
-import { ledgerContract } from '../../kernel/protocol/contracts/ledger.ts';
-import type { Bus } from '../../kernel/service.ts';
+import { evictOldest } from '../../lib/collections/evict-oldest.ts';
+import { jobId, type ObjectId } from '../../lib/ids.ts';
+import { blocksContract } from '../../protocol/contracts/blocks.ts';
+import { ledgerContract } from '../../protocol/contracts/ledger.ts';
+import type { Bus } from '../../platform/service.ts';
 import { count, plural } from '../../data/text/format.ts';
-import { unwrap } from '../../kernel/lib/outcome.ts';
+import { unwrap } from '../../lib/outcome.ts';
 import type { SliceHealth } from './object-source.ts';
 
 export interface ObjectHealth extends SliceHealth {

@@ -1,8 +1,8 @@
 // Compares one roster with the next to find who was last seen when, and who has joined or left in
 // other groups. Pure.
-import type { GroupId, IdentityId } from '../../kernel/lib/ids.ts';
-import type { Roster, RosterMachine } from '../../kernel/protocol/contracts/roster.ts';
-import { listedTabsMax } from '../../kernel/protocol/contracts/roster-listing.ts';
+import type { GroupId, IdentityId } from '../../lib/ids.ts';
+import type { Roster, RosterMachine } from '../../protocol/contracts/roster.ts';
+import { listedTabsMax } from '../../protocol/contracts/roster-listing.ts';
 import { lastMoveOf, withEvent, type NetworkHistory } from './network-history.ts';
 
 /** A machine that has left stays in the list for this long. */

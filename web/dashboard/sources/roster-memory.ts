@@ -2,7 +2,7 @@
 // network, so that they survive a reload in any tab of the profile.
 import * as v from 'valibot';
 import { localStorageIfAllowed } from '../../adapters/storage/site-data.ts';
-import { amount, groupIdSchema, identityIdSchema, natural } from '../../kernel/protocol/schemas.ts';
+import { amount, groupIdSchema, identityIdSchema, natural } from '../../protocol/schemas.ts';
 import type { CapacityHistory } from './capacity-history.ts';
 import type { Sighting } from './roster-changes.ts';
 

@@ -1,6 +1,6 @@
 // The dashboard's interface to this browser's team and its members' contributions.
-import type { Team } from '../../kernel/lib/identity/team-link-and-mark.ts';
-import type { TeamContribution } from '../../kernel/protocol/contracts/ledger.ts';
+import type { Team } from '../../lib/identity/team-link-and-mark.ts';
+import type { TeamContribution } from '../../protocol/contracts/ledger.ts';
 
 /** A team link that the user has opened but not yet accepted or declined. */
 export type TeamInvite =

@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest';
-import { jobId } from '../../kernel/lib/ids.ts';
-import { success } from '../../kernel/lib/outcome.ts';
-import type { JobSummary } from '../../kernel/protocol/contracts/ledger.ts';
-import type { Bus } from '../../kernel/service.ts';
-import type { Operation } from '../../kernel/protocol/contract.ts';
+import { jobId } from '../../lib/ids.ts';
+import { success } from '../../lib/outcome.ts';
+import type { JobSummary } from '../../protocol/contracts/ledger.ts';
+import type { Bus } from '../../platform/service.ts';
+import type { Operation } from '../../protocol/contract.ts';
 import { TimelineReader } from './timeline-reader.ts';
 
 const shardMs = 30_000;

@@ -4,11 +4,11 @@ import { extentOf, type Interval } from '../../data/timing/intervals.ts';
 import { bundlesMax, isAtRest, JobRecords } from '../../data/timing/job-records.ts';
 import { inheritedMs } from '../../data/timing/predecessors.ts';
 import { timeAccountOf } from '../../data/timing/time-account.ts';
-import type { JobId } from '../../kernel/lib/ids.ts';
-import type { JobSummary } from '../../kernel/protocol/contracts/ledger.ts';
-import { quorumOf } from '../../kernel/protocol/jobs/job-manifest.ts';
-import type { Range } from '../../kernel/protocol/schemas.ts';
-import type { Bus } from '../../kernel/service.ts';
+import type { JobId } from '../../lib/ids.ts';
+import type { JobSummary } from '../../protocol/contracts/ledger.ts';
+import { quorumOf } from '../../protocol/jobs/job-manifest.ts';
+import type { Range } from '../../protocol/schemas.ts';
+import type { Bus } from '../../platform/service.ts';
 import {
   leaseTasks,
   partTasks,

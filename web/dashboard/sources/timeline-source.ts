@@ -1,5 +1,5 @@
-import type { JobSummary } from '../../kernel/protocol/contracts/ledger.ts';
-import type { Bus } from '../../kernel/service.ts';
+import type { JobSummary } from '../../protocol/contracts/ledger.ts';
+import type { Bus } from '../../platform/service.ts';
 import type { ReadNumbering, Timeline, TimelineReader, TimelineView } from './timeline-reader.ts';
 
 /** Returns a reader for one job. Its cache is freed with it. */

@@ -2,12 +2,12 @@
 import { aligned, type Interval } from '../../data/timing/intervals.ts';
 import type { Segment } from '../../data/timing/time-account.ts';
 import { timeUses } from '../../data/timing/time-uses.ts';
-import { groupBy } from '../../kernel/lib/collections/group-by.ts';
-import type { EventId } from '../../kernel/lib/ids.ts';
-import { countItems, hull, subtract } from '../../kernel/lib/collections/range-list.ts';
-import type { LeaseChange } from '../../kernel/protocol/contracts/ledger-shards.ts';
-import type { ComputedPart } from '../../kernel/protocol/contracts/ledger.ts';
-import type { Range } from '../../kernel/protocol/schemas.ts';
+import { groupBy } from '../../lib/collections/group-by.ts';
+import type { EventId } from '../../lib/ids.ts';
+import { countItems, hull, subtract } from '../../lib/collections/range-list.ts';
+import type { LeaseChange } from '../../protocol/contracts/ledger-shards.ts';
+import type { ComputedPart } from '../../protocol/contracts/ledger.ts';
+import type { Range } from '../../protocol/schemas.ts';
 
 /** In drawing order: later ones cover earlier ones. */
 export const taskStates = ['revoked', 'running', ...timeUses.toReversed(), 'straggler'] as const;

@@ -1,30 +1,27 @@
 // Runs a few items of a draft in this tab's sandbox. Hides the kernel from the components.
-import { hexOf } from '../../kernel/lib/bytes/bytes.ts';
-import type { Loading } from '../../kernel/lib/jobs/activity.ts';
-import { itemBytesMaxOf } from '../../kernel/lib/jobs/item-size.ts';
-import { pack } from '../../kernel/lib/bytes/packed-list.ts';
+import { hexOf } from '../../lib/bytes/bytes.ts';
+import type { Loading } from '../../protocol/jobs/activity.ts';
+import { itemBytesMaxOf } from '../../protocol/jobs/item-size.ts';
+import { pack } from '../../lib/bytes/packed-list.ts';
 import { cellsOf, encodeRow } from '../../data/values/table-row-codec.ts';
-import { encodeValue, encodeWithFiles } from '../../kernel/lib/encoding/value-codec.ts';
+import { encodeValue, encodeWithFiles } from '../../lib/encoding/value-codec.ts';
 import { withTaskAt } from '../../data/text/code/task-passing.ts';
 import { decodeValue } from '../../data/values/decode-value.ts';
 import { encodeListing } from '../../data/values/pack-listing.ts';
-import { buffersPerMessageMax, manifestVersion, runTimeoutMs } from '../../kernel/limits.ts';
-import { objectId } from '../../kernel/lib/ids.ts';
-import type { Runtime } from '../../kernel/lib/jobs/runtimes.ts';
-import { stoppable } from '../../kernel/clients/stoppable-run.ts';
-import { executorContract, type OwnProgram } from '../../kernel/protocol/contracts/executor.ts';
-import { ledgerContract } from '../../kernel/protocol/contracts/ledger.ts';
+import { buffersPerMessageMax, manifestVersion, runTimeoutMs } from '../../protocol/limits.ts';
+import { objectId } from '../../lib/ids.ts';
+import type { Runtime } from '../../protocol/jobs/runtimes.ts';
+import { stoppable } from '../../platform/requests/stoppable-run.ts';
+import { executorContract, type OwnProgram } from '../../protocol/contracts/executor.ts';
+import { ledgerContract } from '../../protocol/contracts/ledger.ts';
 import { localSettings } from '../../data/values/local-settings.ts';
-import {
-  reduceSemanticsOf,
-  semanticsOf,
-} from '../../kernel/protocol/sandbox/clock-and-seed-semantics.ts';
-import type { Bus } from '../../kernel/service.ts';
+import { reduceSemanticsOf, semanticsOf } from '../../protocol/sandbox/clock-and-seed-semantics.ts';
+import type { Bus } from '../../platform/service.ts';
 import type { FunctionRole } from '../../client/api/check-module.ts';
 import type { ModuleLoadError } from '../../client/bundler/trial.ts';
 import type { JobSpec } from '../../client/api/types.ts';
-import { unwrap } from '../../kernel/lib/outcome.ts';
-import type { SharedFile } from '../../kernel/protocol/jobs/job-manifest.ts';
+import { unwrap } from '../../lib/outcome.ts';
+import type { SharedFile } from '../../protocol/jobs/job-manifest.ts';
 import { compileGenerator } from './generator-code.ts';
 import { readFileInParts } from './read-file-bytes.ts';
 

@@ -1,6 +1,6 @@
 // Arranges tasks in lanes, and sums them over time. Pure.
 import type { Interval } from '../../data/timing/intervals.ts';
-import { groupBy } from '../../kernel/lib/collections/group-by.ts';
+import { groupBy } from '../../lib/collections/group-by.ts';
 import type { Task, TaskState } from '../sources/timeline-tasks.ts';
 
 export interface Lane {

@@ -1,5 +1,5 @@
 import { memo, useMemo, useState, type KeyboardEvent, type MouseEvent } from 'react';
-import { groupNameOf, nameOf } from '../../kernel/lib/identity/generated-names.ts';
+import { groupNameOf, nameOf } from '../../lib/identity/generated-names.ts';
 import { count, duration, percent, plural } from '../../data/text/format.ts';
 import {
   busyCores,

@@ -1,6 +1,6 @@
 import { useCallback, useState } from 'react';
 import type { Job } from '../../client/api/types.ts';
-import { groupNameOf } from '../../kernel/lib/identity/generated-names.ts';
+import { groupNameOf } from '../../lib/identity/generated-names.ts';
 import { usePolled } from '../shell/use-polled.ts';
 import { Skeleton } from '../components/widgets.tsx';
 import { useDeps } from '../shell/deps.ts';
@@ -8,7 +8,7 @@ import { count, duration, formatSignificant, plural } from '../../data/text/form
 import type { Timeline, TimelineView } from '../sources/timeline-reader.ts';
 import { TaskStream } from './task-stream.tsx';
 import { TimeBreakdown } from './time-breakdown.tsx';
-import { hasLocalWork } from '../../kernel/lib/jobs/item-counts.ts';
+import { hasLocalWork } from '../../protocol/jobs/item-counts.ts';
 
 const refreshMs = 1_500;
 /** With more groups, donors are shown one group at a time. */

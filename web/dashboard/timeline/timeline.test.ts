@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { alignedParts, type Interval } from '../../data/timing/intervals.ts';
-import { eventId, groupId, identityId, peerId } from '../../kernel/lib/ids.ts';
-import type { LeaseChange } from '../../kernel/protocol/contracts/ledger-shards.ts';
+import { eventId, groupId, identityId, peerId } from '../../lib/ids.ts';
+import type { LeaseChange } from '../../protocol/contracts/ledger-shards.ts';
 import { busyCores, groupIdleShare, lanesOf, ticksOf } from './lane-layout.ts';
 import {
   leaseTasks,

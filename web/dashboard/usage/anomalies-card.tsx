@@ -2,7 +2,7 @@ import { useCallback } from 'react';
 import type { Job } from '../../client/api/types.ts';
 import { usePolled } from '../shell/use-polled.ts';
 import { count } from '../../data/text/format.ts';
-import { nameOf } from '../../kernel/lib/identity/generated-names.ts';
+import { nameOf } from '../../lib/identity/generated-names.ts';
 import { useLabelOf } from '../shell/use-label-of.ts';
 
 const shownMax = 5;

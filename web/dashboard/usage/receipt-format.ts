@@ -1,5 +1,5 @@
 // Formats a donor's receipts as labels and as a JSON file.
-import { nameOf } from '../../kernel/lib/identity/generated-names.ts';
+import { nameOf } from '../../lib/identity/generated-names.ts';
 import { plural } from '../../data/text/format.ts';
 import type { Receipt } from '../sources/donor-source.ts';
 

@@ -1,5 +1,5 @@
 import { useCallback, useState } from 'react';
-import { teamTitleCharsMax, type Team } from '../../kernel/lib/identity/team-link-and-mark.ts';
+import { teamTitleCharsMax, type Team } from '../../lib/identity/team-link-and-mark.ts';
 import { usePolled } from '../shell/use-polled.ts';
 import { PeerName, Skeleton } from '../components/widgets.tsx';
 import { TableHead } from '../components/table-head.tsx';

@@ -1,6 +1,6 @@
 import { useState } from 'react';
-import { networkTitleOf } from '../../kernel/lib/identity/invite-link.ts';
-import { teamTitleCharsMax, type Team } from '../../kernel/lib/identity/team-link-and-mark.ts';
+import { networkTitleOf } from '../../lib/identity/invite-link.ts';
+import { teamTitleCharsMax, type Team } from '../../lib/identity/team-link-and-mark.ts';
 import { ConfirmDialog } from '../components/confirm-dialog.tsx';
 import { Field } from '../components/form-fields.tsx';
 import { useDeps } from '../shell/deps.ts';

@@ -1,4 +1,4 @@
-import type { Team } from '../../kernel/lib/identity/team-link-and-mark.ts';
+import type { Team } from '../../lib/identity/team-link-and-mark.ts';
 
 /** A team's name, or its abbreviated key if it has none. */
 export const teamDisplayName = ({ name, key }: Team): string =>

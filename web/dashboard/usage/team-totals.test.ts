@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import type { TeamContribution } from '../../kernel/protocol/contracts/ledger.ts';
+import type { TeamContribution } from '../../protocol/contracts/ledger.ts';
 import { teamTotalOf } from './team-totals.ts';
 
 const contribution = (identity: string, job: string, items: number, parts: number) =>

@@ -1,5 +1,5 @@
 // Totals a team's signed contributions.
-import type { TeamContribution } from '../../kernel/protocol/contracts/ledger.ts';
+import type { TeamContribution } from '../../protocol/contracts/ledger.ts';
 
 export interface TeamMemberTotal {
   readonly identity: string;

@@ -1,7 +1,7 @@
 import { sum } from 'd3-array';
 import { useState } from 'react';
 import type { UsageRow } from '../../client/api/usage-types.ts';
-import { nameOf } from '../../kernel/lib/identity/generated-names.ts';
+import { nameOf } from '../../lib/identity/generated-names.ts';
 import type { Receipt } from '../sources/donor-source.ts';
 import { HistoryCard } from './history-card.tsx';
 import { useAppWork } from './use-app-work.ts';

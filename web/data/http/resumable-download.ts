@@ -1,6 +1,6 @@
 // Downloads one immutable file over HTTP. There is no deadline while bytes arrive, and after a
 // broken or silent connection a Range request asks for the rest.
-import { backoffMs } from '../../kernel/lib/async/backoff.ts';
+import { backoffMs } from '../../lib/async/backoff.ts';
 
 export interface RequestOptions {
   readonly signal: AbortSignal;

@@ -1,5 +1,5 @@
 // Hashes in the form of Subresource Integrity, such as `sha512-…`, which npm uses.
-import { bytesOfHex } from '../../kernel/lib/bytes/bytes.ts';
+import { bytesOfHex } from '../../lib/bytes/bytes.ts';
 
 const base64Of = (digest: Uint8Array): string => btoa(String.fromCharCode(...digest));
 

@@ -1,6 +1,6 @@
 // Unpacks an npm tarball in memory. The file is a stranger's, so its sizes and paths are checked.
 import { Gunzip } from 'fflate';
-import { concatBytes, equalBytes } from '../../kernel/lib/bytes/bytes.ts';
+import { concatBytes, equalBytes } from '../../lib/bytes/bytes.ts';
 import { PackageError } from './package-error.ts';
 
 type Bytes = Uint8Array<ArrayBuffer>;

@@ -1,6 +1,6 @@
 // Puts a job's activity into words, as its `reason`. Released clients compare these messages, so
 // they must not change.
-import { replacedLinkMessage } from '../../kernel/lib/identity/invite-link.ts';
+import { replacedLinkMessage } from '../../lib/identity/invite-link.ts';
 import {
   noStorageMessage,
   type DelayCause,
@@ -9,8 +9,8 @@ import {
   type Loading,
   type MemoryShortfall,
   type WaitCause,
-} from '../../kernel/lib/jobs/activity.ts';
-import { formatDurationLong } from '../../kernel/lib/jobs/format-duration.ts';
+} from '../../protocol/jobs/activity.ts';
+import { formatDurationLong } from '../../protocol/jobs/format-duration.ts';
 import { formatTransfer } from './format.ts';
 
 /** '' if the job's state says it all. */

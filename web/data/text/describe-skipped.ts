@@ -1,6 +1,6 @@
 // Accounts for the items that are missing from results which become another job's input.
-import type { Span } from '../../kernel/lib/collections/range-map.ts';
-import { countItems } from '../../kernel/lib/collections/range-list.ts';
+import type { Span } from '../../lib/collections/range-map.ts';
+import { countItems } from '../../lib/collections/range-list.ts';
 import { count, plural } from './format.ts';
 
 interface EarlierJob {

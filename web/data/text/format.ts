@@ -1,10 +1,10 @@
 // Formats numbers, durations, sizes and values for display. A space precedes each unit.
-import { bytesIn, isNumericArray } from '../../kernel/lib/bytes/buffer-views.ts';
-import { isFile, isPicture } from '../../kernel/lib/encoding/file-values.ts';
+import { bytesIn, isNumericArray } from '../../lib/bytes/buffer-views.ts';
+import { isFile, isPicture } from '../../lib/encoding/file-values.ts';
 import { cellsOf } from '../values/table-row-codec.ts';
 import type { TableCell } from '../values/table-cell.ts';
 import { languageTag } from './language-tag.ts';
-import type { Transfer } from '../../kernel/lib/jobs/activity.ts';
+import type { Transfer } from '../../protocol/jobs/activity.ts';
 import { toJson } from '../values/write-json.ts';
 
 export interface NumberFormats {

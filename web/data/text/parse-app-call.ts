@@ -1,5 +1,5 @@
 // Parses a line that the user typed as a call to an app.
-import { parseJson } from '../../kernel/lib/encoding/exact-json.ts';
+import { parseJson } from '../../lib/encoding/exact-json.ts';
 
 /**
  * A compiled program gets the line itself. A JavaScript app gets the parsed value if the line is

@@ -1,13 +1,13 @@
 // Reads a program's result as text and files. Results are untrusted, so the shape is validated
 // first.
-import { bytesIn } from '../../kernel/lib/bytes/buffer-views.ts';
+import { bytesIn } from '../../lib/bytes/buffer-views.ts';
 import {
   fileBytes,
   filesIn,
   isFile,
   makeFile,
   type FileLike,
-} from '../../kernel/lib/encoding/file-values.ts';
+} from '../../lib/encoding/file-values.ts';
 import { splitEffects, writtenFilesOf } from '../values/python/calls.ts';
 
 const encoder = new TextEncoder();

@@ -1,7 +1,7 @@
 // Splits text into lines, for any encoding and line ending. The form, trial runs, jobs and the CLI
 // all read lines through this file.
-import { concatBytes } from '../../kernel/lib/bytes/bytes.ts';
-import { segmentBytesMax } from '../../kernel/limits.ts';
+import { concatBytes } from '../../lib/bytes/bytes.ts';
+import { segmentBytesMax } from '../../protocol/limits.ts';
 import { binaryFormatOf } from './file-format.ts';
 
 /** LF, CR LF, or CR alone, as spreadsheets save it for the Mac. */

@@ -1,11 +1,11 @@
 // Turns what donors have reported into intervals on the job's axis. Their figures are claims, so
 // each is cut to the job's bounds. Pure.
-import { subtract, takeLast } from '../../kernel/lib/collections/range-list.ts';
-import { RangeSet } from '../../kernel/lib/collections/range-map.ts';
-import { groupBy } from '../../kernel/lib/collections/group-by.ts';
-import type { ComputedPart, Milestone } from '../../kernel/protocol/contracts/ledger.ts';
-import type { Phase } from '../../kernel/protocol/jobs/phases.ts';
-import type { Range } from '../../kernel/protocol/schemas.ts';
+import { subtract, takeLast } from '../../lib/collections/range-list.ts';
+import { RangeSet } from '../../lib/collections/range-map.ts';
+import { groupBy } from '../../lib/collections/group-by.ts';
+import type { ComputedPart, Milestone } from '../../protocol/contracts/ledger.ts';
+import type { Phase } from '../../protocol/jobs/phases.ts';
+import type { Range } from '../../protocol/schemas.ts';
 import { clampTo, type Interval } from './intervals.ts';
 import { donorOf, predecessorsOf } from './predecessors.ts';
 import type { TimeUse } from './time-uses.ts';

@@ -1,6 +1,6 @@
 // Times on the submitter's axis, from authors whose clocks differ. Pure.
-import { groupBy } from '../../kernel/lib/collections/group-by.ts';
-import type { ComputedPart } from '../../kernel/protocol/contracts/ledger.ts';
+import { groupBy } from '../../lib/collections/group-by.ts';
+import type { ComputedPart } from '../../protocol/contracts/ledger.ts';
 
 /** In wall-clock milliseconds. */
 export interface Interval {

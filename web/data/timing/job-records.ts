@@ -1,20 +1,20 @@
 // Reads what a job's ledger says about time, incrementally. Cursors into the ledger do not survive a
 // restart of the kernel.
-import type { EventId, JobId } from '../../kernel/lib/ids.ts';
-import { hasEnded } from '../../kernel/lib/jobs/terminal-states.ts';
-import { unwrap } from '../../kernel/lib/outcome.ts';
-import type { LeaseChange } from '../../kernel/protocol/contracts/ledger-shards.ts';
+import type { EventId, JobId } from '../../lib/ids.ts';
+import { hasEnded } from '../../protocol/jobs/terminal-states.ts';
+import { unwrap } from '../../lib/outcome.ts';
+import type { LeaseChange } from '../../protocol/contracts/ledger-shards.ts';
 import {
   ledgerContract,
   type ComputedPart,
   type JobSummary,
   type Milestone,
-} from '../../kernel/protocol/contracts/ledger.ts';
-import { isVoted } from '../../kernel/protocol/jobs/job-manifest.ts';
-import type { Bus } from '../../kernel/service.ts';
+} from '../../protocol/contracts/ledger.ts';
+import { isVoted } from '../../protocol/jobs/job-manifest.ts';
+import type { Bus } from '../../platform/service.ts';
 import type { JobHistory } from './donor-reports.ts';
 import { alignedParts, type Interval } from './intervals.ts';
-import { undecidedCount } from '../../kernel/lib/jobs/item-counts.ts';
+import { undecidedCount } from '../../protocol/jobs/item-counts.ts';
 
 /** How many bundles one reader holds. */
 export const bundlesMax = 96;

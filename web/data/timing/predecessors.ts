@@ -1,8 +1,8 @@
 // Places the runs that came before a part's own: one whose donor vanished, and those whose
 // checkpoints the part resumed from. Checkpoints have no date, so their work is put as late as
 // possible. Pure.
-import type { ComputedPart } from '../../kernel/protocol/contracts/ledger.ts';
-import type { Phase } from '../../kernel/protocol/jobs/phases.ts';
+import type { ComputedPart } from '../../protocol/contracts/ledger.ts';
+import type { Phase } from '../../protocol/jobs/phases.ts';
 import type { Interval } from './intervals.ts';
 
 type Part = Pick<ComputedPart, 'at' | 'tookMs' | 'partial' | 'phases'>;

@@ -1,9 +1,9 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { groupBy } from '../../kernel/lib/collections/group-by.ts';
-import { identityId, peerId } from '../../kernel/lib/ids.ts';
-import type { Milestone } from '../../kernel/protocol/contracts/ledger.ts';
-import type { Phase } from '../../kernel/protocol/jobs/phases.ts';
+import { groupBy } from '../../lib/collections/group-by.ts';
+import { identityId, peerId } from '../../lib/ids.ts';
+import type { Milestone } from '../../protocol/contracts/ledger.ts';
+import type { Phase } from '../../protocol/jobs/phases.ts';
 import { adviceOf } from './advice.ts';
 import type { JobHistory, TimedPart } from './donor-reports.ts';
 import { alignedParts } from './intervals.ts';

@@ -1,13 +1,8 @@
 // Accounts for the time of each core that has worked on a job, from its first work until it left or
 // the job ended. The timeline draws the segments, and the advice is about their totals. Pure.
-import { groupBy } from '../../kernel/lib/collections/group-by.ts';
-import {
-  intersect,
-  subtract,
-  union,
-  type RangeList,
-} from '../../kernel/lib/collections/range-list.ts';
-import type { Range } from '../../kernel/protocol/schemas.ts';
+import { groupBy } from '../../lib/collections/group-by.ts';
+import { intersect, subtract, union, type RangeList } from '../../lib/collections/range-list.ts';
+import type { Range } from '../../protocol/schemas.ts';
 import { reportsOf, type JobHistory, type Report } from './donor-reports.ts';
 import { extentOf, type Interval } from './intervals.ts';
 import { donorOf } from './predecessors.ts';

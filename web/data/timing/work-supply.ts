@@ -1,6 +1,6 @@
 // Works out when a job had nothing for a free core to start, and why. Pure.
-import { subtract, union, type RangeList } from '../../kernel/lib/collections/range-list.ts';
-import type { Milestone } from '../../kernel/protocol/contracts/ledger.ts';
+import { subtract, union, type RangeList } from '../../lib/collections/range-list.ts';
+import type { Milestone } from '../../protocol/contracts/ledger.ts';
 import type { JobHistory, Report, TimedPart } from './donor-reports.ts';
 
 /** New input takes a moment to reach a donor. In a pool, each call waits for that again. */

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { encodedPythonValue } from '../../kernel/lib/encoding/encoded-python-value.ts';
-import { encodeValue, isWellFormed } from '../../kernel/lib/encoding/value-codec.ts';
+import { encodedPythonValue } from '../../lib/encoding/encoded-python-value.ts';
+import { encodeValue, isWellFormed } from '../../lib/encoding/value-codec.ts';
 import { decodeValue } from './decode-value.ts';
 
 const python = (tree: unknown) => encodedPythonValue(encodeValue(tree));

@@ -1,5 +1,5 @@
-// Decodes values (kernel/lib/encoding/value-codec.ts), and converts those of Python to JavaScript.
-import { createValueDecoder } from '../../kernel/lib/encoding/value-codec.ts';
+// Decodes values (web/lib/encoding/value-codec.ts), and converts those of Python to JavaScript.
+import { createValueDecoder } from '../../lib/encoding/value-codec.ts';
 import { conversionBudget, toJavaScript, type ConversionBudget } from './python/to-javascript.ts';
 
 /** The Python values within share `budget`, or many small ones could each expand to the limit. */

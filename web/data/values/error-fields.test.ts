@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { encodeValue } from '../../kernel/lib/encoding/value-codec.ts';
-import { errorFieldsBytesMax } from '../../kernel/limits.ts';
+import { encodeValue } from '../../lib/encoding/value-codec.ts';
+import { errorFieldsBytesMax } from '../../protocol/limits.ts';
 import { decodeErrorFields, encodeErrorFields } from './error-fields.ts';
 
 const textsOf = (error: unknown) => ({

@@ -1,10 +1,10 @@
 // The further fields of an item's error, such as `code` and `cause`. One rule selects them on both
 // sides: in the sandbox, where the thrown value can be anything, and in the reader, which cannot
 // trust the donor to have applied it.
-import { isFile, isPicture } from '../../kernel/lib/encoding/file-values.ts';
-import { unsendableKindOf } from '../../kernel/lib/encoding/unsendable-values.ts';
-import { decodePlain, encodePlain } from '../../kernel/lib/encoding/value-codec.ts';
-import { errorFieldsBytesMax } from '../../kernel/limits.ts';
+import { isFile, isPicture } from '../../lib/encoding/file-values.ts';
+import { unsendableKindOf } from '../../lib/encoding/unsendable-values.ts';
+import { decodePlain, encodePlain } from '../../lib/encoding/value-codec.ts';
+import { errorFieldsBytesMax } from '../../protocol/limits.ts';
 
 export interface ErrorTexts {
   readonly name: string;

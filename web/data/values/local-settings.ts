@@ -1,5 +1,5 @@
 // The time zone and locale of this machine, which are the defaults of the jobs that it submits.
-import type { LocalSettings } from '../../kernel/lib/jobs/local-settings-types.ts';
+import type { LocalSettings } from '../../protocol/jobs/local-settings-types.ts';
 
 /** Whether it is an offset such as '+05:30', or an IANA name that this machine knows. */
 export function isTimeZone(name: string): boolean {

@@ -1,7 +1,7 @@
 // The listing of a job's packed files, as JSON: for each pack, the path, size and date of its files.
 // A pack is their concatenation, so a listing has no offsets or object ids that could point elsewhere.
-import { isSharedPath } from '../../kernel/lib/jobs/validate-shared-path.ts';
-import { sharedFilesMax, sharedFoldersMax } from '../../kernel/limits.ts';
+import { isSharedPath } from '../../protocol/jobs/validate-shared-path.ts';
+import { sharedFilesMax, sharedFoldersMax } from '../../protocol/limits.ts';
 
 /** `modified` is in ms since 1970. */
 type ListingEntry = readonly [path: string, bytes: number, modified?: number];

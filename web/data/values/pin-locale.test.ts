@@ -2,7 +2,7 @@
 import { spawnSync } from 'node:child_process';
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
-import type { LocalSettings } from '../../kernel/lib/jobs/local-settings-types.ts';
+import type { LocalSettings } from '../../protocol/jobs/local-settings-types.ts';
 import { pinLocaleAndTimeZone } from './pin-locale.ts';
 import { zoneOffsets } from './zone-offsets.ts';
 

@@ -1,6 +1,6 @@
 // Gives a global scope a job's time zone and locale in place of the donor's, so that the same code
 // and input give the same result everywhere and no job learns where its donor lives.
-import type { LocalSettings } from '../../kernel/lib/jobs/local-settings-types.ts';
+import type { LocalSettings } from '../../protocol/jobs/local-settings-types.ts';
 import type { ZoneOffsets } from './zone-offsets.ts';
 
 /** The globals that are patched. */

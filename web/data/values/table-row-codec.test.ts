@@ -1,7 +1,7 @@
 import { decode } from '@msgpack/msgpack';
 import { expect, test } from 'vitest';
 import { cellsOf, decodeItem, encodeRow } from './table-row-codec.ts';
-import { encodeValue } from '../../kernel/lib/encoding/value-codec.ts';
+import { encodeValue } from '../../lib/encoding/value-codec.ts';
 
 const cells = [
   { column: 'version', value: 1.1, text: '1.10', float: true },

@@ -8,7 +8,7 @@
 // Rows describe themselves, so appended tables and trial runs need nothing from the manifest.
 import * as v from 'valibot';
 import type { TableCell } from './table-cell.ts';
-import { encodeValue } from '../../kernel/lib/encoding/value-codec.ts';
+import { encodeValue } from '../../lib/encoding/value-codec.ts';
 import { decodeValue } from './decode-value.ts';
 
 export type TableRow = Readonly<Record<string, TableCell['value']>>;

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { parseJson } from '../../kernel/lib/encoding/exact-json.ts';
+import { parseJson } from '../../lib/encoding/exact-json.ts';
 import { conversionBudget, toJavaScript } from './python/to-javascript.ts';
 import { parseCommandLine } from './wasi/command-line-parser.ts';
 import { expandCommand } from './wasi/expand-command.ts';

@@ -1,8 +1,8 @@
 // The one writer of values as JSON: for the terminal, the gateway, downloads, CSV cells and the
 // input of programs. `JSON.stringify` cannot serve, because it reorders keys such as "2023", drops
 // the sign of -0 and the microseconds of a date, and expands shared objects without a limit.
-import { bytesIn, isNumericArray } from '../../kernel/lib/bytes/buffer-views.ts';
-import { fileBytes, isFile, isPicture } from '../../kernel/lib/encoding/file-values.ts';
+import { bytesIn, isNumericArray } from '../../lib/bytes/buffer-views.ts';
+import { fileBytes, isFile, isPicture } from '../../lib/encoding/file-values.ts';
 import { dateText } from './python/exact-date.ts';
 import { base64Of } from './base64.ts';
 

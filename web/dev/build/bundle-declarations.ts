@@ -18,8 +18,8 @@ const plainContracts = 'web/client/sdk/public/plain-contracts.ts';
 export async function sdkTypes(): Promise<string> {
   const entry = 'web/client/sdk/remote/sdk.ts';
   const types = await bundle(entry, [entry, plainIds, plainContracts], (source) => {
-    if (source === 'web/kernel/lib/ids.ts') return plainIds;
-    return source.startsWith('web/kernel/protocol/contracts/') ? plainContracts : source;
+    if (source === 'web/lib/ids.ts') return plainIds;
+    return source.startsWith('web/protocol/contracts/') ? plainContracts : source;
   });
   const [imported] = /^import .*|\bimport\(["'].*/m.exec(types) ?? [];
   if (imported !== undefined)

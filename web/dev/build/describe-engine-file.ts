@@ -1,7 +1,7 @@
 /// <reference types="node" />
 import { createHash } from 'node:crypto';
 import type { EngineFile } from '../../data/http/engine-index.ts';
-import { engineSegmentBytes } from '../../kernel/limits.ts';
+import { engineSegmentBytes } from '../../protocol/limits.ts';
 
 const hashOf = (bytes: Uint8Array) => createHash('sha256').update(bytes).digest('hex');
 

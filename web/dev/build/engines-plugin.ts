@@ -9,7 +9,7 @@ import { build, type Plugin } from 'vite';
 import { recordPackages } from './bundled-packages.ts';
 import { describeEngineFile } from './describe-engine-file.ts';
 import type { EngineFile, EngineIndex } from '../../data/http/engine-index.ts';
-import type { Runtime } from '../../kernel/lib/jobs/runtimes.ts';
+import type { Runtime } from '../../protocol/jobs/runtimes.ts';
 import { pythonAssets, pythonLockFile } from './python-assets.ts';
 
 const workerFolder = fileURLToPath(new URL('../../../worker/', import.meta.url));

@@ -13,7 +13,7 @@ const parent = process.ppid;
 const argv = process.argv.slice(2);
 // These benchmarks are simulations, unlike the others.
 if (argv[0] === 'e2e/bench/main.ts' && /^(scaling|volunteers|files|class)$/.test(argv[1] ?? ''))
-  argv.splice(0, 2, '--plain', `web/sim/${argv[1]}/main.ts`);
+  argv.splice(0, 2, '--plain', `e2e/sim/${argv[1]}/main.ts`);
 const plain = argv[0] === '--plain';
 const [program, ...args] = plain ? argv.slice(1) : argv;
 if (plain) await orExit(ensureInstalled);

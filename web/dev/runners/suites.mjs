@@ -14,7 +14,7 @@ export const vitest = [...npx, 'vitest'];
 // The default leaves one core free, which on two is half of the machine.
 const unitTests = [...vitest, 'run', '--maxWorkers', String(availableParallelism())];
 export const playwright = [...npx, 'playwright', 'test', '--config', 'e2e/playwright.config.ts'];
-const simulator = ['node', 'web/dev/runners/run.mjs', '--plain', 'web/sim/main.ts'];
+const simulator = ['node', 'web/dev/runners/run.mjs', '--plain', 'e2e/sim/main.ts'];
 
 /** `npm test`: needs only Node and Chromium. @type {readonly Step[]} */
 export const quick = [

@@ -1,14 +1,14 @@
 // Keeps the group's members, and the peers across this tab's active bridges, up to date. Each gets
 // the versions that it has not acknowledged, so nothing is sent while nothing changes.
-import { activeBridgeOf } from '../lib/distributed/active-bridge.ts';
-import type { PeerId } from '../lib/ids.ts';
-import type { Outcome } from '../lib/outcome.ts';
-import { groupsContract } from '../protocol/contracts/groups.ts';
-import { membershipContract, type Member } from '../protocol/contracts/membership.ts';
-import { recordsPerMessageMax, type KeyVersion, type Version } from '../protocol/gossip.ts';
-import { Reconciler } from '../runtime/reconciler.ts';
-import { Timer } from '../runtime/timer.ts';
-import type { ScopedBus } from '../service.ts';
+import { activeBridgeOf } from '../../lib/distributed/active-bridge.ts';
+import type { PeerId } from '../../lib/ids.ts';
+import type { Outcome } from '../../lib/outcome.ts';
+import { groupsContract } from '../../protocol/contracts/groups.ts';
+import { membershipContract, type Member } from '../../protocol/contracts/membership.ts';
+import { recordsPerMessageMax, type KeyVersion, type Version } from '../../protocol/gossip.ts';
+import { Reconciler } from '../../platform/runtime/reconciler.ts';
+import { Timer } from '../../platform/runtime/timer.ts';
+import type { ScopedBus } from '../../platform/service.ts';
 import { isNewer } from './gossip.ts';
 
 const retryPolicy = { retryMs: 2_000, retryMsMax: 30_000, repeatMs: 0 };

@@ -1,13 +1,13 @@
 // Gossip and its disseminator, between dispatchers whose views of the groups the test sets.
 import * as v from 'valibot';
 import { expect, test } from 'vitest';
-import { FaultError } from '../lib/outcome.ts';
-import { contract } from '../protocol/contract.ts';
+import { FaultError } from '../../lib/outcome.ts';
+import { contract } from '../../protocol/contract.ts';
 import {
   gossipOperations,
   inlinePayloadBytesMax,
   recordsPerMessageMax,
-} from '../protocol/gossip.ts';
+} from '../../protocol/gossip.ts';
 import { ConnectedDispatchers } from '../testing/connected-dispatchers.ts';
 import { VirtualClock } from '../testing/virtual-clock.ts';
 import { Disseminator, type Audience } from './disseminator.ts';

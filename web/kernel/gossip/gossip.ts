@@ -1,10 +1,10 @@
 // Exchanges signed records of which the newest wins. Only the signature is trusted, so any tab may
 // forward a record. A service supplies the store and chooses the peers (see `disseminator.ts`).
-import { parse } from '../lib/encoding/fast-validate.ts';
-import { decodeWire, encodeWire } from '../lib/encoding/wire-codec.ts';
-import type { PeerId } from '../lib/ids.ts';
-import { failure, ignoreFault, success, unwrap, type Outcome } from '../lib/outcome.ts';
-import { contract } from '../protocol/contract.ts';
+import { parse } from '../../lib/encoding/fast-validate.ts';
+import { decodeWire, encodeWire } from '../../lib/encoding/wire-codec.ts';
+import type { PeerId } from '../../lib/ids.ts';
+import { failure, ignoreFault, success, unwrap, type Outcome } from '../../lib/outcome.ts';
+import { contract } from '../../protocol/contract.ts';
 import {
   gossipOperations,
   inlinePayloadBytesMax,
@@ -13,11 +13,11 @@ import {
   type Payload,
   type Topic,
   type Version,
-} from '../protocol/gossip.ts';
-import { listOf } from '../protocol/schemas.ts';
-import { Reconciler } from '../runtime/reconciler.ts';
-import { Semaphore } from '../runtime/semaphore.ts';
-import { WithBuffers, type Call, type ScopedBus } from '../service.ts';
+} from '../../protocol/gossip.ts';
+import { listOf } from '../../protocol/schemas.ts';
+import { Reconciler } from '../../platform/runtime/reconciler.ts';
+import { Semaphore } from '../../platform/runtime/semaphore.ts';
+import { WithBuffers, type Call, type ScopedBus } from '../../platform/service.ts';
 
 /** A peer whose reply was invalid or stale is not asked for that key again for ten minutes. */
 const pullPolicy = { retryMs: 600_000, retryMsMax: 600_000, repeatMs: 0, keysMax: 1_024 };

@@ -1,12 +1,12 @@
 // Bundles and backups, with full kernels in two groups.
 import { expect, test } from 'vitest';
-import { objectId, type ObjectId } from '../lib/ids.ts';
-import { unwrap } from '../lib/outcome.ts';
-import { resultType } from '../formats/result-metadata.ts';
-import { smallBytesMax } from '../limits.ts';
-import { shardBundleType } from '../protocol/objects/shard-bundle.ts';
-import { blocksContract } from '../protocol/contracts/blocks.ts';
-import { resourcesContract } from '../protocol/contracts/resources.ts';
+import { objectId, type ObjectId } from '../../lib/ids.ts';
+import { unwrap } from '../../lib/outcome.ts';
+import { resultType } from '../../protocol/formats/result-metadata.ts';
+import { smallBytesMax } from '../../protocol/limits.ts';
+import { shardBundleType } from '../../protocol/objects/shard-bundle.ts';
+import { blocksContract } from '../../protocol/contracts/blocks.ts';
+import { resourcesContract } from '../../protocol/contracts/resources.ts';
 import { bytesOf } from '../testing/blocks-cluster.ts';
 import { MultiGroupNetwork, groupOf, type UplinkedPeer } from '../testing/multi-group-network.ts';
 

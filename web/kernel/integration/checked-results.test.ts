@@ -1,13 +1,13 @@
 // Jobs whose results are checked against each other, with full kernels and donors that lie or
 // crash.
 import { describe, expect, it } from 'vitest';
-import { objectId, type JobId } from '../lib/ids.ts';
-import { unwrap } from '../lib/outcome.ts';
+import { objectId, type JobId } from '../../lib/ids.ts';
+import { unwrap } from '../../lib/outcome.ts';
 import { decodeValue } from '../../data/values/decode-value.ts';
-import { ledgerContract } from '../protocol/contracts/ledger.ts';
+import { ledgerContract } from '../../protocol/contracts/ledger.ts';
 import { chainResultOf, type Chain, type Scripted } from '../testing/scripted-sandbox.ts';
 import { TestGroup, type TestPeer } from '../testing/test-group.ts';
-import { resourcesContract } from '../protocol/contracts/resources.ts';
+import { resourcesContract } from '../../protocol/contracts/resources.ts';
 
 const right = (index: number) => ({ ms: 200, value: index * index });
 const wrong = (index: number) => ({ ms: 200, value: -index });

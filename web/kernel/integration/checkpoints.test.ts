@@ -1,14 +1,14 @@
 // An item with checkpoints resumes on another donor, whatever happens to the first. Uses full
 // kernels.
 import { describe, expect, it, vi } from 'vitest';
-import { objectId, type JobId } from '../lib/ids.ts';
-import { failure, unwrap } from '../lib/outcome.ts';
+import { objectId, type JobId } from '../../lib/ids.ts';
+import { failure, unwrap } from '../../lib/outcome.ts';
 import { decodeValue } from '../../data/values/decode-value.ts';
-import { blocksContract } from '../protocol/contracts/blocks.ts';
-import { executorContract } from '../protocol/contracts/executor.ts';
-import { queueContract } from '../protocol/contracts/queue.ts';
-import { resourcesContract } from '../protocol/contracts/resources.ts';
-import { schedulerContract, type HandoverProgress } from '../protocol/contracts/scheduler.ts';
+import { blocksContract } from '../../protocol/contracts/blocks.ts';
+import { executorContract } from '../../protocol/contracts/executor.ts';
+import { queueContract } from '../../protocol/contracts/queue.ts';
+import { resourcesContract } from '../../protocol/contracts/resources.ts';
+import { schedulerContract, type HandoverProgress } from '../../protocol/contracts/scheduler.ts';
 import { chainResultOf, scriptedSandbox } from '../testing/scripted-sandbox.ts';
 import { serviceCatalogue } from '../service-catalogue.ts';
 import { queueService } from '../services/queue/service.ts';

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { unwrap } from '../lib/outcome.ts';
-import { resourcesContract } from '../protocol/contracts/resources.ts';
+import { unwrap } from '../../lib/outcome.ts';
+import { resourcesContract } from '../../protocol/contracts/resources.ts';
 import { TestGroup } from '../testing/test-group.ts';
 
 test('"compute anyway" lasts until the job ends', async () => {

@@ -1,14 +1,14 @@
 // Finding, distributing and handing over objects, with full kernels in several groups.
 import { describe, expect, test } from 'vitest';
-import type { GroupId } from '../lib/ids.ts';
-import { FaultError, unwrap } from '../lib/outcome.ts';
-import { resultType } from '../formats/result-metadata.ts';
-import { blocksContract } from '../protocol/contracts/blocks.ts';
-import { groupsContract } from '../protocol/contracts/groups.ts';
-import { durabilityContract } from '../protocol/contracts/durability.ts';
-import { resourcesContract } from '../protocol/contracts/resources.ts';
+import type { GroupId } from '../../lib/ids.ts';
+import { FaultError, unwrap } from '../../lib/outcome.ts';
+import { resultType } from '../../protocol/formats/result-metadata.ts';
+import { blocksContract } from '../../protocol/contracts/blocks.ts';
+import { groupsContract } from '../../protocol/contracts/groups.ts';
+import { durabilityContract } from '../../protocol/contracts/durability.ts';
+import { resourcesContract } from '../../protocol/contracts/resources.ts';
 import { serviceCatalogue } from '../service-catalogue.ts';
-import { WithBuffers, type Handlers } from '../service.ts';
+import { WithBuffers, type Handlers } from '../../platform/service.ts';
 import { steadyAfterMs } from '../services/durability/group-handover.ts';
 import { blocksService } from '../services/blocks/service.ts';
 import { bytesOf } from '../testing/blocks-cluster.ts';

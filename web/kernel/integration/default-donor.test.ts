@@ -1,10 +1,10 @@
 // A donor with default settings, beside its own compiler threads and other programs.
 import { expect, test } from 'vitest';
-import { unwrap } from '../lib/outcome.ts';
-import { membershipContract } from '../protocol/contracts/membership.ts';
-import { schedulerContract } from '../protocol/contracts/scheduler.ts';
-import { executorContract } from '../protocol/contracts/executor.ts';
-import { resourcesContract, type ResourceState } from '../protocol/contracts/resources.ts';
+import { unwrap } from '../../lib/outcome.ts';
+import { membershipContract } from '../../protocol/contracts/membership.ts';
+import { schedulerContract } from '../../protocol/contracts/scheduler.ts';
+import { executorContract } from '../../protocol/contracts/executor.ts';
+import { resourcesContract, type ResourceState } from '../../protocol/contracts/resources.ts';
 import { serviceCatalogue, type ServiceCatalogue } from '../service-catalogue.ts';
 import { scriptedSandbox } from '../testing/scripted-sandbox.ts';
 import { SimulatedProcessor } from '../testing/simulated-processor.ts';

@@ -2,9 +2,9 @@
 // service. Uses full kernels.
 import { isDeepStrictEqual } from 'node:util';
 import { expect, test } from 'vitest';
-import { encodeWire } from '../lib/encoding/wire-codec.ts';
-import { unwrap } from '../lib/outcome.ts';
-import { namesContract } from '../protocol/contracts/names.ts';
+import { encodeWire } from '../../lib/encoding/wire-codec.ts';
+import { unwrap } from '../../lib/outcome.ts';
+import { namesContract } from '../../protocol/contracts/names.ts';
 import { TestGroup, type TestPeer } from '../testing/test-group.ts';
 
 const quick = () => ({ ms: 5, value: 1 });

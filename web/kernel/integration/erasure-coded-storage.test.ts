@@ -7,15 +7,15 @@ import {
   repairBurstBytes,
   repairBytesPerSecond,
   segmentBytes,
-} from '../limits.ts';
-import { bytesOfHex } from '../lib/bytes/bytes.ts';
-import { unwrap } from '../lib/outcome.ts';
-import { encodeWire } from '../lib/encoding/wire-codec.ts';
+} from '../../protocol/limits.ts';
+import { bytesOfHex } from '../../lib/bytes/bytes.ts';
+import { unwrap } from '../../lib/outcome.ts';
+import { encodeWire } from '../../lib/encoding/wire-codec.ts';
 import { leafHash } from '../services/blocks/coding/leaf-hash.ts';
 import { recodingMessage } from '../services/blocks/coding/manifest-codec.ts';
 import { testDigest, testSigner } from '../testing/test-crypto.ts';
-import { blocksContract } from '../protocol/contracts/blocks.ts';
-import { membershipContract } from '../protocol/contracts/membership.ts';
+import { blocksContract } from '../../protocol/contracts/blocks.ts';
+import { membershipContract } from '../../protocol/contracts/membership.ts';
 import { encodeSlots, SlotSet } from '../services/blocks/holdings/slot-set.ts';
 import { bytesOf, StorageGroup } from '../testing/storage-group.ts';
 

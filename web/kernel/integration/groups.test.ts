@@ -1,14 +1,18 @@
 // Several groups of full kernels: bridges, their re-election, and groups that merge and split while
 // a job runs.
 import { describe, expect, test } from 'vitest';
-import { bridgesPerNeighbour } from '../limits.ts';
-import { unwrap } from '../lib/outcome.ts';
-import { encodeValue } from '../lib/encoding/value-codec.ts';
-import type { GroupId, JobId, PeerId } from '../lib/ids.ts';
-import { blocksContract } from '../protocol/contracts/blocks.ts';
-import { groupsContract, type GroupsView, type Neighbour } from '../protocol/contracts/groups.ts';
-import { membershipContract } from '../protocol/contracts/membership.ts';
-import { networkContract } from '../protocol/contracts/network.ts';
+import { bridgesPerNeighbour } from '../../protocol/limits.ts';
+import { unwrap } from '../../lib/outcome.ts';
+import { encodeValue } from '../../lib/encoding/value-codec.ts';
+import type { GroupId, JobId, PeerId } from '../../lib/ids.ts';
+import { blocksContract } from '../../protocol/contracts/blocks.ts';
+import {
+  groupsContract,
+  type GroupsView,
+  type Neighbour,
+} from '../../protocol/contracts/groups.ts';
+import { membershipContract } from '../../protocol/contracts/membership.ts';
+import { networkContract } from '../../protocol/contracts/network.ts';
 import { TestGroup, type TestPeer } from '../testing/test-group.ts';
 
 const groupPeersMax = 5;

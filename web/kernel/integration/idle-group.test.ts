@@ -1,9 +1,9 @@
 import { expect, onTestFinished, test, vi } from 'vitest';
-import { unwrap } from '../lib/outcome.ts';
-import { suspectAfterMs } from '../limits.ts';
+import { unwrap } from '../../lib/outcome.ts';
+import { suspectAfterMs } from '../../protocol/limits.ts';
 import { msgpackBinding } from '../network/binding-msgpack.ts';
-import { blocksContract } from '../protocol/contracts/blocks.ts';
-import { membershipContract } from '../protocol/contracts/membership.ts';
+import { blocksContract } from '../../protocol/contracts/blocks.ts';
+import { membershipContract } from '../../protocol/contracts/membership.ts';
 import { TestGroup, type TestPeer } from '../testing/test-group.ts';
 
 const minuteMs = 60_000;

@@ -1,8 +1,8 @@
 // Full kernels introduce each other while the signaling server is down.
 import { expect, test } from 'vitest';
-import type { PeerId } from '../lib/ids.ts';
-import { unwrap } from '../lib/outcome.ts';
-import { networkContract } from '../protocol/contracts/network.ts';
+import type { PeerId } from '../../lib/ids.ts';
+import { unwrap } from '../../lib/outcome.ts';
+import { networkContract } from '../../protocol/contracts/network.ts';
 import { TestGroup, type TestPeer } from '../testing/test-group.ts';
 
 const peerOf = ({ kernel }: TestPeer) => kernel.self.peer;

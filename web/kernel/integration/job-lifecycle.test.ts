@@ -1,8 +1,8 @@
 // Complete jobs on full kernels over the in-memory network. A failure prints its seed.
 import { describe, expect, it } from 'vitest';
-import { unwrap } from '../lib/outcome.ts';
+import { unwrap } from '../../lib/outcome.ts';
 import { decodeValue } from '../../data/values/decode-value.ts';
-import { queueContract } from '../protocol/contracts/queue.ts';
+import { queueContract } from '../../protocol/contracts/queue.ts';
 import { encodeRecord } from '../services/queue/records/record-erasure-codec.ts';
 import { testDigest } from '../testing/test-crypto.ts';
 import { TestGroup, type TestPeer } from '../testing/test-group.ts';

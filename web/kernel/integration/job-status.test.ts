@@ -1,11 +1,11 @@
 // A job's status as any member reports it, and which members its steward allocates to it. Uses full
 // kernels.
 import { describe, expect, test } from 'vitest';
-import type { JobId } from '../lib/ids.ts';
-import { unwrap } from '../lib/outcome.ts';
-import { probeEveryMs } from '../limits.ts';
-import { resourcesContract } from '../protocol/contracts/resources.ts';
-import { schedulerContract } from '../protocol/contracts/scheduler.ts';
+import type { JobId } from '../../lib/ids.ts';
+import { unwrap } from '../../lib/outcome.ts';
+import { probeEveryMs } from '../../protocol/limits.ts';
+import { resourcesContract } from '../../protocol/contracts/resources.ts';
+import { schedulerContract } from '../../protocol/contracts/scheduler.ts';
 import { patienceMs } from '../services/scheduler/timing.ts';
 import { TestGroup, type TestPeer } from '../testing/test-group.ts';
 

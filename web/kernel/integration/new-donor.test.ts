@@ -1,8 +1,8 @@
 // How soon a donor that joins a running job commits its first results. Uses full kernels.
 import { expect, test } from 'vitest';
-import { unwrap } from '../lib/outcome.ts';
-import { ledgerContract } from '../protocol/contracts/ledger.ts';
-import { schedulerContract } from '../protocol/contracts/scheduler.ts';
+import { unwrap } from '../../lib/outcome.ts';
+import { ledgerContract } from '../../protocol/contracts/ledger.ts';
+import { schedulerContract } from '../../protocol/contracts/scheduler.ts';
 import { TestGroup, type TestPeer } from '../testing/test-group.ts';
 
 const itemMs = 50;

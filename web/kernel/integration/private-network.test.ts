@@ -1,16 +1,16 @@
 // Full kernels of several networks on one transport and directory, and one identity on two
 // machines.
 import { expect, it } from 'vitest';
-import { equalBytes } from '../lib/bytes/bytes.ts';
-import { networkIdOf } from '../lib/identity/network-key-derivation.ts';
-import { unwrap } from '../lib/outcome.ts';
+import { equalBytes } from '../../lib/bytes/bytes.ts';
+import { networkIdOf } from '../../lib/identity/network-key-derivation.ts';
+import { unwrap } from '../../lib/outcome.ts';
 import { decodeValue } from '../../data/values/decode-value.ts';
-import { encodeWire } from '../lib/encoding/wire-codec.ts';
-import type { Digest } from '../platform.ts';
-import { groupsContract } from '../protocol/contracts/groups.ts';
-import { ledgerContract } from '../protocol/contracts/ledger.ts';
-import { membershipContract } from '../protocol/contracts/membership.ts';
-import { networkContract } from '../protocol/contracts/network.ts';
+import { encodeWire } from '../../lib/encoding/wire-codec.ts';
+import type { Digest } from '../../platform/ports.ts';
+import { groupsContract } from '../../protocol/contracts/groups.ts';
+import { ledgerContract } from '../../protocol/contracts/ledger.ts';
+import { membershipContract } from '../../protocol/contracts/membership.ts';
+import { networkContract } from '../../protocol/contracts/network.ts';
 import { testDigest } from '../testing/test-crypto.ts';
 import { TestGroup, type TestPeer } from '../testing/test-group.ts';
 

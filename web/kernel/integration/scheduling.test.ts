@@ -1,16 +1,16 @@
 // What a donor claims, runs, commits and reports, as its contracts and its sandbox show it.
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
-import { ledgerContract } from '../protocol/contracts/ledger.ts';
-import { queueContract } from '../protocol/contracts/queue.ts';
-import type { JobId } from '../lib/ids.ts';
-import { FaultError, unwrap, type Outcome } from '../lib/outcome.ts';
-import { interruptionsMax, itemAttemptsMax, partTargetMs } from '../limits.ts';
-import type { Contract } from '../protocol/contract.ts';
-import { resourcesContract, type Limits } from '../protocol/contracts/resources.ts';
-import { schedulerContract } from '../protocol/contracts/scheduler.ts';
-import type { JobManifest } from '../protocol/jobs/job-manifest.ts';
+import { ledgerContract } from '../../protocol/contracts/ledger.ts';
+import { queueContract } from '../../protocol/contracts/queue.ts';
+import type { JobId } from '../../lib/ids.ts';
+import { FaultError, unwrap, type Outcome } from '../../lib/outcome.ts';
+import { interruptionsMax, itemAttemptsMax, partTargetMs } from '../../protocol/limits.ts';
+import type { Contract } from '../../protocol/contract.ts';
+import { resourcesContract, type Limits } from '../../protocol/contracts/resources.ts';
+import { schedulerContract } from '../../protocol/contracts/scheduler.ts';
+import type { JobManifest } from '../../protocol/jobs/job-manifest.ts';
 import { serviceCatalogue } from '../service-catalogue.ts';
-import type { Service, ServiceContext, ServiceFactory } from '../service.ts';
+import type { Service, ServiceContext, ServiceFactory } from '../../platform/service.ts';
 import { blocksService } from '../services/blocks/service.ts';
 import { queueService } from '../services/queue/service.ts';
 import { warmUpMs } from '../services/scheduler/load/load-tracker.ts';

@@ -1,10 +1,10 @@
 // A store that is slow to load delays neither the tab's start nor, in the end, its work. Uses full
 // kernels.
 import { expect, it } from 'vitest';
-import { storeReadMsMax } from '../limits.ts';
-import type { Storage } from '../platform.ts';
-import { ledgerContract } from '../protocol/contracts/ledger.ts';
-import { schedulerContract } from '../protocol/contracts/scheduler.ts';
+import { storeReadMsMax } from '../../protocol/limits.ts';
+import type { Storage } from '../../platform/ports.ts';
+import { ledgerContract } from '../../protocol/contracts/ledger.ts';
+import { schedulerContract } from '../../protocol/contracts/scheduler.ts';
 import { TestGroup } from '../testing/test-group.ts';
 
 it('a tab whose store takes half a minute to load starts early, then has all its jobs and resumes work', async () => {

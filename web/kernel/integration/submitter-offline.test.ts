@@ -1,11 +1,11 @@
 // The submitter leaves, and returns later on another machine. Uses full kernels.
 import { expect, it } from 'vitest';
-import type { JobId } from '../lib/ids.ts';
-import { unwrap } from '../lib/outcome.ts';
+import type { JobId } from '../../lib/ids.ts';
+import { unwrap } from '../../lib/outcome.ts';
 import { decodeValue } from '../../data/values/decode-value.ts';
-import { expiryGraceMs } from '../limits.ts';
-import { blocksContract } from '../protocol/contracts/blocks.ts';
-import { ledgerContract, type DecidedSpan } from '../protocol/contracts/ledger.ts';
+import { expiryGraceMs } from '../../protocol/limits.ts';
+import { blocksContract } from '../../protocol/contracts/blocks.ts';
+import { ledgerContract, type DecidedSpan } from '../../protocol/contracts/ledger.ts';
 import { TestGroup, type TestPeer } from '../testing/test-group.ts';
 
 const minute = 60_000;

@@ -1,7 +1,7 @@
 // The limit on a job's total processor time, with full kernels.
 import { expect, test } from 'vitest';
-import { unwrap } from '../lib/outcome.ts';
-import { executorContract } from '../protocol/contracts/executor.ts';
+import { unwrap } from '../../lib/outcome.ts';
+import { executorContract } from '../../protocol/contracts/executor.ts';
 import { TestGroup, type TestPeer } from '../testing/test-group.ts';
 import { describeActivity } from '../../data/text/describe-activity.ts';
 

@@ -1,12 +1,12 @@
 // The tracker with full kernels: the service, the port and the server's core together.
 import { expect, onTestFinished, test, vi } from 'vitest';
-import { hexOf } from '../lib/bytes/bytes.ts';
+import { hexOf } from '../../lib/bytes/bytes.ts';
 import { sha256 } from '@noble/hashes/sha2.js';
-import { encodeWire } from '../lib/encoding/wire-codec.ts';
-import { jobId, type GroupId } from '../lib/ids.ts';
-import { networkIdOf } from '../lib/identity/network-key-derivation.ts';
-import { unwrap } from '../lib/outcome.ts';
-import { trackerContract, type GroupDemand } from '../protocol/contracts/tracker.ts';
+import { encodeWire } from '../../lib/encoding/wire-codec.ts';
+import { jobId, type GroupId } from '../../lib/ids.ts';
+import { networkIdOf } from '../../lib/identity/network-key-derivation.ts';
+import { unwrap } from '../../lib/outcome.ts';
+import { trackerContract, type GroupDemand } from '../../protocol/contracts/tracker.ts';
 import { recoveryMs } from '../services/tracker/group-finder.ts';
 import type { MemoryDirectoryOptions } from '../testing/memory-directory.ts';
 import { testDigest } from '../testing/test-crypto.ts';

@@ -1,10 +1,10 @@
 // Work shedding with full kernels: a donor shares a long part with idle donors, and no crash loses
 // or duplicates a result.
 import { describe, expect, it } from 'vitest';
-import { unwrap } from '../lib/outcome.ts';
+import { unwrap } from '../../lib/outcome.ts';
 import { decodeValue } from '../../data/values/decode-value.ts';
-import { ledgerContract } from '../protocol/contracts/ledger.ts';
-import { queueContract } from '../protocol/contracts/queue.ts';
+import { ledgerContract } from '../../protocol/contracts/ledger.ts';
+import { queueContract } from '../../protocol/contracts/queue.ts';
 import { TestGroup, type TestPeer } from '../testing/test-group.ts';
 
 const items = 100;

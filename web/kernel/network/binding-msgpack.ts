@@ -1,5 +1,5 @@
 // The default binding: a frame is one MessagePack map.
-import { decodeWire, encodeWireShared } from '../lib/encoding/wire-codec.ts';
+import { decodeWire, encodeWireShared } from '../../lib/encoding/wire-codec.ts';
 import type { Binding } from './binding.ts';
 
 export const msgpackBinding: Binding = {

@@ -1,10 +1,10 @@
 import * as v from 'valibot';
 import { expect, test, vi } from 'vitest';
-import { escapeXml, readEnvelope } from '../lib/encoding/soap.ts';
-import { contract, operation } from '../protocol/contract.ts';
-import type { Frame } from '../protocol/transport/frame.ts';
-import { bufferIndex, natural } from '../protocol/schemas.ts';
-import { WithBuffers, type ServiceFactory } from '../service.ts';
+import { escapeXml, readEnvelope } from '../../lib/encoding/soap.ts';
+import { contract, operation } from '../../protocol/contract.ts';
+import type { Frame } from '../../protocol/transport/frame.ts';
+import { bufferIndex, natural } from '../../protocol/schemas.ts';
+import { WithBuffers, type ServiceFactory } from '../../platform/service.ts';
 import { MemoryNetwork } from '../testing/memory-transport.ts';
 import { seededRandom } from '../testing/seeded-random.ts';
 import { testKernel } from '../testing/test-kernel.ts';

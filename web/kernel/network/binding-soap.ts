@@ -1,6 +1,6 @@
 // Encodes a frame as a SOAP 1.2 envelope. The header has the routing fields and references to the
 // buffers; the body has the message body or a SOAP fault.
-import { bytesOfHex, concatBytes, hexOf } from '../lib/bytes/bytes.ts';
+import { bytesOfHex, concatBytes, hexOf } from '../../lib/bytes/bytes.ts';
 import {
   child,
   envelope,
@@ -9,9 +9,9 @@ import {
   readEnvelope,
   soapFault,
   type XmlElement,
-} from '../lib/encoding/soap.ts';
-import { decodeWire } from '../lib/encoding/wire-codec.ts';
-import type { Frame } from '../protocol/transport/frame.ts';
+} from '../../lib/encoding/soap.ts';
+import { decodeWire } from '../../lib/encoding/wire-codec.ts';
+import type { Frame } from '../../protocol/transport/frame.ts';
 import type { Binding } from './binding.ts';
 
 const namespace = 'urn:lull:wire:1';

@@ -1,6 +1,6 @@
 // A wire binding encodes frames as bytes on the control channel. The two ends of a link negotiate
 // one by name, in the hello. Buffers bypass it.
-import type { Frame } from '../protocol/transport/frame.ts';
+import type { Frame } from '../../protocol/transport/frame.ts';
 
 export interface Binding {
   readonly name: string;

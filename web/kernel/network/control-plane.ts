@@ -1,16 +1,16 @@
 // A link's control channel: ordered messages of up to `controlBytesMax`. Messages that exceed the
 // channel's message size are fragmented. What the channel cannot take yet is queued, up to a limit.
-import { concatBytes } from '../lib/bytes/bytes.ts';
-import { failure, success, type Outcome } from '../lib/outcome.ts';
+import { concatBytes } from '../../lib/bytes/bytes.ts';
+import { failure, success, type Outcome } from '../../lib/outcome.ts';
 import {
   bodyBytesMax,
   controlBufferedBytesLow,
   controlBufferedBytesMax,
   outboundControlBytesMax,
   outboundMessagesPerLinkMax,
-} from '../limits.ts';
-import type { Channel } from '../platform.ts';
-import { fragmentLast, fragmentMore } from '../protocol/transport/frame.ts';
+} from '../../protocol/limits.ts';
+import type { Channel } from '../../platform/ports.ts';
+import { fragmentLast, fragmentMore } from '../../protocol/transport/frame.ts';
 
 /** A relayed frame contains a whole call frame, so it may be a little larger. */
 const controlBytesMax = bodyBytesMax + 4 * 1024;

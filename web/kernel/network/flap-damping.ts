@@ -1,10 +1,10 @@
 // Backs off from peers whose links fail right after they open. Such dials succeed, so without this
 // every caller redials at once, and Chromium's 500 connections for a page are used up in seconds.
-import { backoffMs } from '../lib/async/backoff.ts';
-import { evictOldest } from '../lib/collections/evict-oldest.ts';
-import type { PeerId } from '../lib/ids.ts';
-import { linksMax, redialAfterMs } from '../limits.ts';
-import type { Clock } from '../platform.ts';
+import { backoffMs } from '../../lib/async/backoff.ts';
+import { evictOldest } from '../../lib/collections/evict-oldest.ts';
+import type { PeerId } from '../../lib/ids.ts';
+import { linksMax, redialAfterMs } from '../../protocol/limits.ts';
+import type { Clock } from '../../platform/ports.ts';
 
 /** A link that lasts this long is stable, and resets the backoff. */
 const stableAfterMs = 5_000;

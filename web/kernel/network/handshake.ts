@@ -7,20 +7,20 @@
 //
 // In a private network each hello also carries a MAC over the same data, made with the network key.
 // The dialled side reveals nothing about itself until the dialler has proved that it has the key.
-import { equalBytes } from '../lib/bytes/bytes.ts';
-import { hmacSha256 } from '../lib/identity/hmac.ts';
-import { peerBelongsTo, type IdentityId, type PeerId, type StoreId } from '../lib/ids.ts';
-import { failure, success, type Outcome } from '../lib/outcome.ts';
-import { parse } from '../lib/encoding/fast-validate.ts';
-import { decodeWire, encodeWire } from '../lib/encoding/wire-codec.ts';
+import { equalBytes } from '../../lib/bytes/bytes.ts';
+import { hmacSha256 } from '../../lib/identity/hmac.ts';
+import { peerBelongsTo, type IdentityId, type PeerId, type StoreId } from '../../lib/ids.ts';
+import { failure, success, type Outcome } from '../../lib/outcome.ts';
+import { parse } from '../../lib/encoding/fast-validate.ts';
+import { decodeWire, encodeWire } from '../../lib/encoding/wire-codec.ts';
 import {
   byeGraceMs,
   handshakeTimeoutMs,
   preHandshakeBytesMax,
   preHandshakeMessagesMax,
   wireVersion,
-} from '../limits.ts';
-import type { Link, Platform } from '../platform.ts';
+} from '../../protocol/limits.ts';
+import type { Link, Platform } from '../../platform/ports.ts';
 import {
   byeSchema,
   helloSchema,
@@ -31,9 +31,9 @@ import {
   type Bye,
   type ByeCode,
   type Hello,
-} from '../protocol/transport/hello.ts';
-import { fragmentLast } from '../protocol/transport/frame.ts';
-import type { Self } from '../service.ts';
+} from '../../protocol/transport/hello.ts';
+import { fragmentLast } from '../../protocol/transport/frame.ts';
+import type { Self } from '../../platform/service.ts';
 import { chooseBinding } from './binding.ts';
 
 export interface AuthenticatedLink {

@@ -2,8 +2,8 @@
 // if one chunk is the entire buffer.
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { equalBytes } from '../lib/bytes/bytes.ts';
-import { encodeChunk } from '../protocol/transport/frame.ts';
+import { equalBytes } from '../../lib/bytes/bytes.ts';
+import { encodeChunk } from '../../protocol/transport/frame.ts';
 import { InboundBudget, InboundData } from './inbound-data.ts';
 
 function world() {

@@ -1,9 +1,9 @@
 // The receiving half of a link's data plane. It writes chunks directly into buffers of the
 // announced lengths. The two channels are not ordered relative to each other, so up to
 // `eagerBytesMax` of chunks may arrive before their announcement.
-import { failure, success, type Outcome } from '../lib/outcome.ts';
-import { eagerBytesMax, inboundBytesPerLinkMax } from '../limits.ts';
-import { decodeChunk, type Chunk } from '../protocol/transport/frame.ts';
+import { failure, success, type Outcome } from '../../lib/outcome.ts';
+import { eagerBytesMax, inboundBytesPerLinkMax } from '../../protocol/limits.ts';
+import { decodeChunk, type Chunk } from '../../protocol/transport/frame.ts';
 
 /** Limits the bytes being received over all of the tab's links. */
 export class InboundBudget {

@@ -1,6 +1,6 @@
 // Estimates the tab's download bandwidth as the recent peak of bytes received in one second, over
 // all links.
-import type { Clock } from '../platform.ts';
+import type { Clock } from '../../platform/ports.ts';
 
 const secondMs = 1_000;
 /** The half-life of the peak. */

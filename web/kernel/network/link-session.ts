@@ -4,13 +4,13 @@
 //     open --another link is preferred--> retiring --idle--> closed
 //       \--- bye, protocol error, flood, link closed ---------^
 import * as v from 'valibot';
-import type { IdentityId, PeerId, StoreId } from '../lib/ids.ts';
-import { totalLength } from '../lib/bytes/buffer-list.ts';
-import { concatBytes } from '../lib/bytes/bytes.ts';
-import { failure, type Fault } from '../lib/outcome.ts';
-import { parse } from '../lib/encoding/fast-validate.ts';
-import type { TrafficAllowance } from '../lib/traffic-allowance.ts';
-import { TokenBucket } from '../lib/async/token-bucket.ts';
+import type { IdentityId, PeerId, StoreId } from '../../lib/ids.ts';
+import { totalLength } from '../../lib/bytes/buffer-list.ts';
+import { concatBytes } from '../../lib/bytes/bytes.ts';
+import { failure, type Fault } from '../../lib/outcome.ts';
+import { parse } from '../../lib/encoding/fast-validate.ts';
+import type { TrafficAllowance } from '../../lib/traffic-allowance.ts';
+import { TokenBucket } from '../../lib/async/token-bucket.ts';
 import {
   bufferBytesMax,
   byeGraceMs,
@@ -26,17 +26,17 @@ import {
   relayTransferMsMax,
   retireEveryMs,
   retireMsMax,
-} from '../limits.ts';
-import type { Link, Platform } from '../platform.ts';
+} from '../../protocol/limits.ts';
+import type { Link, Platform } from '../../platform/ports.ts';
 import {
   frameSchema,
   neighboursMax,
   type CallFrame,
   type Frame,
   type RelayFrame,
-} from '../protocol/transport/frame.ts';
-import type { Bye, ByeCode } from '../protocol/transport/hello.ts';
-import { natural, positive } from '../protocol/schemas.ts';
+} from '../../protocol/transport/frame.ts';
+import type { Bye, ByeCode } from '../../protocol/transport/hello.ts';
+import { natural, positive } from '../../protocol/schemas.ts';
 import type { Binding } from './binding.ts';
 import type {
   RpcCalls,

@@ -2,16 +2,16 @@
 // other links.
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import type { PeerId } from '../lib/ids.ts';
-import { encodeWire } from '../lib/encoding/wire-codec.ts';
-import { encodeChunk, fragmentLast, fragmentMore } from '../protocol/transport/frame.ts';
-import { networkContract } from '../protocol/contracts/network.ts';
+import type { PeerId } from '../../lib/ids.ts';
+import { encodeWire } from '../../lib/encoding/wire-codec.ts';
+import { encodeChunk, fragmentLast, fragmentMore } from '../../protocol/transport/frame.ts';
+import { networkContract } from '../../protocol/contracts/network.ts';
 import { MemoryNetwork } from '../testing/memory-transport.ts';
 import { seededRandom } from '../testing/seeded-random.ts';
 import { connectMisbehavingPeer, type MisbehavingPeer } from '../testing/misbehaving-peer.ts';
 import { testKernel } from '../testing/test-kernel.ts';
 import { VirtualClock } from '../testing/virtual-clock.ts';
-import { clockContract } from '../protocol/contracts/clock.ts';
+import { clockContract } from '../../protocol/contracts/clock.ts';
 
 /** A kernel `ada` with an honest neighbour, and an authenticated link to a misbehaving peer. */
 async function setUp() {

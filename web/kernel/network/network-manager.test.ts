@@ -1,16 +1,16 @@
 import * as v from 'valibot';
 import { expect, test } from 'vitest';
-import type { PeerId } from '../lib/ids.ts';
-import { foreignLinkIdleMs, linksMax } from '../limits.ts';
-import { contract, operation } from '../protocol/contract.ts';
-import { networkContract } from '../protocol/contracts/network.ts';
-import { bufferIndex, empty, listOf, natural } from '../protocol/schemas.ts';
-import { WithBuffers, type ServiceFactory } from '../service.ts';
+import type { PeerId } from '../../lib/ids.ts';
+import { foreignLinkIdleMs, linksMax } from '../../protocol/limits.ts';
+import { contract, operation } from '../../protocol/contract.ts';
+import { networkContract } from '../../protocol/contracts/network.ts';
+import { bufferIndex, empty, listOf, natural } from '../../protocol/schemas.ts';
+import { WithBuffers, type ServiceFactory } from '../../platform/service.ts';
 import { MemoryNetwork, type MemoryNetworkOptions } from '../testing/memory-transport.ts';
 import { seededRandom } from '../testing/seeded-random.ts';
 import { testKernel, type TestKernel } from '../testing/test-kernel.ts';
 import { VirtualClock } from '../testing/virtual-clock.ts';
-import { clockContract } from '../protocol/contracts/clock.ts';
+import { clockContract } from '../../protocol/contracts/clock.ts';
 
 /** A test service that stores its input, echoes requests, and may respond slowly. */
 const shelfContract = contract({

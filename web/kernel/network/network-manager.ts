@@ -2,8 +2,8 @@
 // demand, and relays through a common neighbour when there is no direct link.
 import type { RemoteSender } from '../dispatcher.ts';
 import type { Caller, SecurityManager } from '../security-manager.ts';
-import type { PeerId } from '../lib/ids.ts';
-import { failure, success, type Outcome } from '../lib/outcome.ts';
+import type { PeerId } from '../../lib/ids.ts';
+import { failure, success, type Outcome } from '../../lib/outcome.ts';
 import {
   byeGraceMs,
   callTimeoutMs,
@@ -14,12 +14,12 @@ import {
   linksMax,
   redialAfterMs,
   relayFirstBytesMax,
-} from '../limits.ts';
-import type { Link, Platform } from '../platform.ts';
-import type { ReplyOf } from '../protocol/contract.ts';
-import type { LinkInfo, networkContract } from '../protocol/contracts/network.ts';
-import type { Message, Reply } from '../protocol/transport/message.ts';
-import type { Self } from '../service.ts';
+} from '../../protocol/limits.ts';
+import type { Link, Platform } from '../../platform/ports.ts';
+import type { ReplyOf } from '../../protocol/contract.ts';
+import type { LinkInfo, networkContract } from '../../protocol/contracts/network.ts';
+import type { Message, Reply } from '../../protocol/transport/message.ts';
+import type { Self } from '../../platform/service.ts';
 import type { Binding } from './binding.ts';
 import { RpcCalls, totalLengthOf, type FrameCarrier } from './rpc-calls.ts';
 import { FlapDamping } from './flap-damping.ts';

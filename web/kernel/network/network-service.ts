@@ -1,8 +1,8 @@
 // Exposes the network manager on the bus: links, routes, introductions and this tab's group.
-import type { GroupId } from '../lib/ids.ts';
-import { unwrap } from '../lib/outcome.ts';
-import { networkContract } from '../protocol/contracts/network.ts';
-import type { Service } from '../service.ts';
+import type { GroupId } from '../../lib/ids.ts';
+import { unwrap } from '../../lib/outcome.ts';
+import { networkContract } from '../../protocol/contracts/network.ts';
+import type { Service } from '../../platform/service.ts';
 import type { Introductions } from './peer-signaling.ts';
 import type { NetworkManager } from './network-manager.ts';
 

@@ -6,9 +6,9 @@ import {
   dataWindowBytesMax,
   dataWindowBytesMin,
   eagerBytesMax,
-} from '../limits.ts';
-import type { Channel } from '../platform.ts';
-import { chunkHeaderBytes, decodeChunk } from '../protocol/transport/frame.ts';
+} from '../../protocol/limits.ts';
+import type { Channel } from '../../platform/ports.ts';
+import { chunkHeaderBytes, decodeChunk } from '../../protocol/transport/frame.ts';
 import { OutboundData } from './outbound-data.ts';
 
 const chunkPayload = dataChunkBytes - chunkHeaderBytes;

@@ -3,10 +3,15 @@
 // So a small transfer is not stuck behind a large one, and equal ones finish one by one, which lets
 // the receiver pipeline its requests. Up to `eagerBytesMax` are sent before the receiver has
 // admitted a transfer.
-import { totalLength } from '../lib/bytes/buffer-list.ts';
-import { dataChunkBytes, dataChunkBytesMin, dataWindowBytesMax, eagerBytesMax } from '../limits.ts';
-import type { Channel } from '../platform.ts';
-import { chunkHeaderBytes, encodeChunk } from '../protocol/transport/frame.ts';
+import { totalLength } from '../../lib/bytes/buffer-list.ts';
+import {
+  dataChunkBytes,
+  dataChunkBytesMin,
+  dataWindowBytesMax,
+  eagerBytesMax,
+} from '../../protocol/limits.ts';
+import type { Channel } from '../../platform/ports.ts';
+import { chunkHeaderBytes, encodeChunk } from '../../protocol/transport/frame.ts';
 import { SendWindow } from './send-window.ts';
 
 interface OutboundTransfer {

@@ -6,17 +6,17 @@
 //
 // The intermediaries need not be trusted. Tampering only makes the link fail, because the handshake
 // binds it to both certificates.
-import type { PeerId } from '../lib/ids.ts';
-import { failure, FaultError, success, unwrap, type Outcome } from '../lib/outcome.ts';
+import type { PeerId } from '../../lib/ids.ts';
+import { failure, FaultError, success, unwrap, type Outcome } from '../../lib/outcome.ts';
 import {
   connectTimeoutMs,
   introductionsMax,
   introductionsPerPeerMax,
   reachTimeoutMs,
-} from '../limits.ts';
-import type { Link, Transport } from '../platform.ts';
-import { networkContract } from '../protocol/contracts/network.ts';
-import type { Bus, Call } from '../service.ts';
+} from '../../protocol/limits.ts';
+import type { Link, Transport } from '../../platform/ports.ts';
+import { networkContract } from '../../protocol/contracts/network.ts';
+import type { Bus, Call } from '../../platform/service.ts';
 
 /** Implemented by the network manager. */
 export interface Reachability {

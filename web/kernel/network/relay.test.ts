@@ -1,8 +1,8 @@
 // A relaying neighbour can drop messages, but not alter, forge or replay them.
 import { expect, test } from 'vitest';
-import { makePeerId, peerId, type PeerId } from '../lib/ids.ts';
-import { encodeWire } from '../lib/encoding/wire-codec.ts';
-import { encodeChunk, relaySignedBytes } from '../protocol/transport/frame.ts';
+import { makePeerId, peerId, type PeerId } from '../../lib/ids.ts';
+import { encodeWire } from '../../lib/encoding/wire-codec.ts';
+import { encodeChunk, relaySignedBytes } from '../../protocol/transport/frame.ts';
 import { MemoryNetwork } from '../testing/memory-transport.ts';
 import { seededRandom } from '../testing/seeded-random.ts';
 import { connectMisbehavingPeer } from '../testing/misbehaving-peer.ts';
@@ -10,7 +10,7 @@ import { testDigest, testSigner } from '../testing/test-crypto.ts';
 import { testKernel } from '../testing/test-kernel.ts';
 import { VirtualClock } from '../testing/virtual-clock.ts';
 import { ReplayWindow } from './replay-window.ts';
-import { clockContract } from '../protocol/contracts/clock.ts';
+import { clockContract } from '../../protocol/contracts/clock.ts';
 
 /** Ada, a malicious neighbour, and frames signed by cyd, to whom ada has no link. */
 async function setUp() {

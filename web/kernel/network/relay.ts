@@ -2,11 +2,11 @@
 // and signs each frame, including the hashes of its buffers, so the neighbour can only forward or
 // drop it. There is at most one hop: a neighbour forwards only frames that their author sent to it
 // directly, and only to a peer that it has a link to.
-import { equalBytes } from '../lib/bytes/bytes.ts';
-import { peerBelongsTo, type IdentityId, type PeerId } from '../lib/ids.ts';
-import { failure, type Fault } from '../lib/outcome.ts';
-import { parse } from '../lib/encoding/fast-validate.ts';
-import { decodeWire, encodeWire } from '../lib/encoding/wire-codec.ts';
+import { equalBytes } from '../../lib/bytes/bytes.ts';
+import { peerBelongsTo, type IdentityId, type PeerId } from '../../lib/ids.ts';
+import { failure, type Fault } from '../../lib/outcome.ts';
+import { parse } from '../../lib/encoding/fast-validate.ts';
+import { decodeWire, encodeWire } from '../../lib/encoding/wire-codec.ts';
 import {
   bodyBytesMax,
   callTimeoutMs,
@@ -15,16 +15,16 @@ import {
   relaySendersMax,
   relayTransferMsMax,
   relayWindowFrames,
-} from '../limits.ts';
-import type { TrafficAllowance } from '../lib/traffic-allowance.ts';
-import type { Platform } from '../platform.ts';
+} from '../../protocol/limits.ts';
+import type { TrafficAllowance } from '../../lib/traffic-allowance.ts';
+import type { Platform } from '../../platform/ports.ts';
 import {
   relaySignedBytes,
   sealedSchema,
   type CallFrame,
   type RelayFrame,
-} from '../protocol/transport/frame.ts';
-import type { Self } from '../service.ts';
+} from '../../protocol/transport/frame.ts';
+import type { Self } from '../../platform/service.ts';
 import {
   lengthsOf,
   totalLengthOf,

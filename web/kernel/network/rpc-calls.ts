@@ -1,16 +1,20 @@
 // Tracks requests to and from other peers and their responses, over a direct link or one relay hop.
 // Both sides enforce deadlines, calls in flight are bounded, and late responses are dropped.
 import type { Caller } from '../security-manager.ts';
-import type { IdentityId, PeerId } from '../lib/ids.ts';
-import { failure, success, type Fault } from '../lib/outcome.ts';
-import type { TrafficAllowance } from '../lib/traffic-allowance.ts';
-import { subcodeOfMessage } from '../protocol/transport/fault-subcodes.ts';
-import { callTimeoutMsMax, relayedRequestsPerPeerMax, requestsPerLinkMax } from '../limits.ts';
-import type { Cancel, Platform } from '../platform.ts';
-import type { CallFrame, RequestFrame } from '../protocol/transport/frame.ts';
-import type { Message, Reply } from '../protocol/transport/message.ts';
-import type { Self } from '../service.ts';
-import { isServiceName, makeUri, pathOf, type Uri } from '../protocol/transport/uri.ts';
+import type { IdentityId, PeerId } from '../../lib/ids.ts';
+import { failure, success, type Fault } from '../../lib/outcome.ts';
+import type { TrafficAllowance } from '../../lib/traffic-allowance.ts';
+import { subcodeOfMessage } from '../../protocol/transport/fault-subcodes.ts';
+import {
+  callTimeoutMsMax,
+  relayedRequestsPerPeerMax,
+  requestsPerLinkMax,
+} from '../../protocol/limits.ts';
+import type { Cancel, Platform } from '../../platform/ports.ts';
+import type { CallFrame, RequestFrame } from '../../protocol/transport/frame.ts';
+import type { Message, Reply } from '../../protocol/transport/message.ts';
+import type { Self } from '../../platform/service.ts';
+import { isServiceName, makeUri, pathOf, type Uri } from '../../protocol/transport/uri.ts';
 import { stallTimeout } from './stall-timeout.ts';
 
 /** A frame that was passed to a carrier. */

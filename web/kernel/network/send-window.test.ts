@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { dataChunkBytes, dataChunkBytesMin, dataQueueMs } from '../limits.ts';
+import { dataChunkBytes, dataChunkBytesMin, dataQueueMs } from '../../protocol/limits.ts';
 import { SendWindow } from './send-window.ts';
 
 /** Sends for a minute through a queue, and measures the last five seconds. */

@@ -7,7 +7,7 @@ import {
   dataQueueMs,
   dataWindowBytesMax,
   dataWindowBytesMin,
-} from '../limits.ts';
+} from '../../protocol/limits.ts';
 
 const chunksPerWindow = 8;
 /** The window shrinks by at most this share in a round trip, because a peer may just be busy. */

@@ -1,7 +1,7 @@
 // A timeout for transfers that fires only when they stall, because a megabyte legitimately takes
 // half a minute on some connections. Any traffic on the link in the same direction counts as
 // progress, since transfers share the link fairly.
-import type { Cancel, Clock } from '../platform.ts';
+import type { Cancel, Clock } from '../../platform/ports.ts';
 
 /** A slower transfer counts as stalled. */
 export const progressBytesPerMsMin = 1;

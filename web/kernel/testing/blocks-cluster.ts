@@ -1,10 +1,10 @@
 // Tabs that run only the blocks service, with membership controlled by the test.
-import type { IdentityId, ObjectId } from '../lib/ids.ts';
-import { unwrap } from '../lib/outcome.ts';
-import type { Storage } from '../platform.ts';
-import { blocksContract } from '../protocol/contracts/blocks.ts';
-import { resourcesContract, type ResourceState } from '../protocol/contracts/resources.ts';
-import type { PublicationOf } from '../protocol/contract.ts';
+import type { IdentityId, ObjectId } from '../../lib/ids.ts';
+import { unwrap } from '../../lib/outcome.ts';
+import type { Storage } from '../../platform/ports.ts';
+import { blocksContract } from '../../protocol/contracts/blocks.ts';
+import { resourcesContract, type ResourceState } from '../../protocol/contracts/resources.ts';
+import type { PublicationOf } from '../../protocol/contract.ts';
 import { blocksService } from '../services/blocks/service.ts';
 import { ConnectedDispatchers, type DispatcherTab } from './connected-dispatchers.ts';
 import { fakeResourceState, fakeOffer } from './fake-resources.ts';

@@ -1,5 +1,5 @@
 // The contract suite of the `Clock` port.
-import type { Clock } from '../platform.ts';
+import type { Clock } from '../../platform/ports.ts';
 import { assertEqual, assertTrue, type SuiteApi, type Until } from './contract-suite.ts';
 
 export interface ClockUnderTest {

@@ -1,9 +1,9 @@
 // The contract suite of the `Coder` port. Slices travel between tabs and outlive releases, so the
 // encoding must never change by a byte.
 import { sha256 } from '@noble/hashes/sha2.js';
-import { concatBytes, hexOf } from '../lib/bytes/bytes.ts';
-import { joinSlices, sliceBytes } from '../lib/erasure/split-join-slices.ts';
-import type { Coder } from '../platform.ts';
+import { concatBytes, hexOf } from '../../lib/bytes/bytes.ts';
+import { joinSlices, sliceBytes } from '../../lib/erasure/split-join-slices.ts';
+import type { Coder } from '../../platform/ports.ts';
 import { assertEqual, assertTrue, type SuiteApi } from './contract-suite.ts';
 import { seededRandom } from './seeded-random.ts';
 

@@ -1,15 +1,15 @@
 // Dispatchers connected by a fake network, without links or handshakes, for testing one service.
 // Bodies are serialised in transit, so a service that relies on shared objects fails here too.
 import { Dispatcher } from '../dispatcher.ts';
-import { hexOf } from '../lib/bytes/bytes.ts';
-import { groupId, makePeerId, type GroupId, type PeerId } from '../lib/ids.ts';
-import { failure, success, unwrap } from '../lib/outcome.ts';
-import { decodeWire, encodeWire } from '../lib/encoding/wire-codec.ts';
-import type { Platform, Random, Storage } from '../platform.ts';
-import type { Message, Reply } from '../protocol/transport/message.ts';
+import { hexOf } from '../../lib/bytes/bytes.ts';
+import { groupId, makePeerId, type GroupId, type PeerId } from '../../lib/ids.ts';
+import { failure, success, unwrap } from '../../lib/outcome.ts';
+import { decodeWire, encodeWire } from '../../lib/encoding/wire-codec.ts';
+import type { Platform, Random, Storage } from '../../platform/ports.ts';
+import type { Message, Reply } from '../../protocol/transport/message.ts';
 import { SecurityManager } from '../security-manager.ts';
-import type { Bus, Self, Service, ServiceFactory, ServiceContext } from '../service.ts';
-import type { Contract } from '../protocol/contract.ts';
+import type { Bus, Self, Service, ServiceFactory, ServiceContext } from '../../platform/service.ts';
+import type { Contract } from '../../protocol/contract.ts';
 import { seededRandom } from './seeded-random.ts';
 import { testSigner } from './test-crypto.ts';
 import { stoppableService, type StoppableService } from './stoppable-service.ts';
@@ -19,7 +19,7 @@ import {
   membershipContract,
   type GroupView,
   type Member,
-} from '../protocol/contracts/membership.ts';
+} from '../../protocol/contracts/membership.ts';
 
 export interface DispatcherTabOptions extends Partial<Platform> {
   /** Seeds the identity, which tabs may share. Defaults to the tab's name. */

@@ -1,5 +1,5 @@
 // Runs the contract suites against the in-memory implementations.
-import { memoryStorage } from '../memory-storage.ts';
+import { memoryStorage } from '../../platform/memory-storage.ts';
 import { clockContract } from './clock-contract.ts';
 import { coderContract } from './coder-contract.ts';
 import { MemoryNetwork } from './memory-transport.ts';

@@ -1,10 +1,10 @@
 // The latest scheduling decisions of all kernels in this thread, which a failed test prints.
-import type { JobId } from '../lib/ids.ts';
-import { nameOf } from '../lib/identity/generated-names.ts';
+import type { JobId } from '../../lib/ids.ts';
+import { nameOf } from '../../lib/identity/generated-names.ts';
 import {
   describeDecision,
   type SchedulingDecision,
-} from '../protocol/jobs/scheduling-decisions.ts';
+} from '../../protocol/jobs/scheduling-decisions.ts';
 
 interface Entry {
   readonly at: number;

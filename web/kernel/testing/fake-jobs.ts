@@ -10,10 +10,10 @@ import {
   type PeerId,
   jobId,
   type JobId,
-} from '../lib/ids.ts';
-import type { EventBody, LedgerEvent } from '../protocol/jobs/ledger-event.ts';
-import type { JobManifest } from '../protocol/jobs/job-manifest.ts';
-import type { JobSummary } from '../protocol/contracts/ledger.ts';
+} from '../../lib/ids.ts';
+import type { EventBody, LedgerEvent } from '../../protocol/jobs/ledger-event.ts';
+import type { JobManifest } from '../../protocol/jobs/job-manifest.ts';
+import type { JobSummary } from '../../protocol/contracts/ledger.ts';
 
 export const hexNumber = (n: number, digits = 64) => n.toString(16).padStart(digits, '0');
 export const someObject = (n: number) => objectId(hexNumber(n));

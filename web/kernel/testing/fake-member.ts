@@ -1,5 +1,5 @@
-import { makePeerId, storeId } from '../lib/ids.ts';
-import type { Member } from '../protocol/contracts/membership.ts';
+import { makePeerId, storeId } from '../../lib/ids.ts';
+import type { Member } from '../../protocol/contracts/membership.ts';
 import { someIdentity } from './fake-jobs.ts';
 
 /** The `n`th member of a group, as the others see it. */

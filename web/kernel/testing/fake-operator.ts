@@ -1,22 +1,22 @@
 // A fake site operator: signed lists, and the client through which tabs fetch them.
-import { encodeWire } from '../lib/encoding/wire-codec.ts';
-import type { IdentityId } from '../lib/ids.ts';
-import { failure, success } from '../lib/outcome.ts';
-import type { OperatorClient } from '../platform.ts';
+import { encodeWire } from '../../lib/encoding/wire-codec.ts';
+import type { IdentityId } from '../../lib/ids.ts';
+import { failure, success } from '../../lib/outcome.ts';
+import type { OperatorClient } from '../../platform/ports.ts';
 import {
   denyListStatement,
   readReport,
   type DenyEntry,
   type Report,
   type SignedDenyList,
-} from '../protocol/operator/deny-list.ts';
-import type { AccessList } from '../protocol/operator/access-list.ts';
-import type { CodePolicy } from '../protocol/operator/code-policy.ts';
+} from '../../protocol/operator/deny-list.ts';
+import type { AccessList } from '../../protocol/operator/access-list.ts';
+import type { CodePolicy } from '../../protocol/operator/code-policy.ts';
 import {
   accessListKind,
   codePolicyKind,
   type ListKind,
-} from '../protocol/operator/signed-lists.ts';
+} from '../../protocol/operator/signed-lists.ts';
 import { testSigner } from './test-crypto.ts';
 
 const signer = testSigner('the operator');

@@ -1,8 +1,8 @@
 // A fake state of the resources service: an idle donor, with overrides.
-import type { Limits, ResourceState } from '../protocol/contracts/resources.ts';
-import { defaultLimits } from '../protocol/contracts/default-limits.ts';
+import type { Limits, ResourceState } from '../../protocol/contracts/resources.ts';
+import { defaultLimits } from '../../protocol/contracts/default-limits.ts';
 import { noMachineSignals } from '../services/resources/worker-policy.ts';
-import type { Member } from '../protocol/contracts/membership.ts';
+import type { Member } from '../../protocol/contracts/membership.ts';
 
 export interface ResourceChanges extends Partial<Omit<ResourceState, 'limits'>> {
   readonly limits?: Partial<Limits>;

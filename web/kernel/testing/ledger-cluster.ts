@@ -1,21 +1,21 @@
 // Tabs that run only the ledger service, on a network that may lose, duplicate and reorder
 // messages.
-import { groupId, type GroupId, type JobId, type PeerId } from '../lib/ids.ts';
-import { unwrap, type Outcome } from '../lib/outcome.ts';
-import { encodeWire } from '../lib/encoding/wire-codec.ts';
-import type { Storage } from '../platform.ts';
-import { groupsContract } from '../protocol/contracts/groups.ts';
-import { ledgerContract, type JobSummary } from '../protocol/contracts/ledger.ts';
-import { membershipContract, type Member } from '../protocol/contracts/membership.ts';
-import type { EventBody } from '../protocol/jobs/ledger-event.ts';
-import type { JobManifest } from '../protocol/jobs/job-manifest.ts';
-import type { Message, Reply } from '../protocol/transport/message.ts';
+import { groupId, type GroupId, type JobId, type PeerId } from '../../lib/ids.ts';
+import { unwrap, type Outcome } from '../../lib/outcome.ts';
+import { encodeWire } from '../../lib/encoding/wire-codec.ts';
+import type { Storage } from '../../platform/ports.ts';
+import { groupsContract } from '../../protocol/contracts/groups.ts';
+import { ledgerContract, type JobSummary } from '../../protocol/contracts/ledger.ts';
+import { membershipContract, type Member } from '../../protocol/contracts/membership.ts';
+import type { EventBody } from '../../protocol/jobs/ledger-event.ts';
+import type { JobManifest } from '../../protocol/jobs/job-manifest.ts';
+import type { Message, Reply } from '../../protocol/transport/message.ts';
 import type { StoppableService } from './stoppable-service.ts';
 import { ledgerService } from '../services/ledger/service.ts';
 import { manifestOf } from './fake-jobs.ts';
 import { MessageNetwork, type DispatcherTab } from './connected-dispatchers.ts';
 import { TabClock } from './tab-clock.ts';
-import { hexOf } from '../lib/bytes/bytes.ts';
+import { hexOf } from '../../lib/bytes/bytes.ts';
 
 export const ownGroup = groupId('ab'.repeat(16));
 

@@ -8,12 +8,16 @@
 //
 // The code 'unloadable' fails to load, 'choosy' rejects the state of another version, and
 // 'unsaveable' cannot restore what it saves.
-import { success, unwrap } from '../lib/outcome.ts';
-import { encodeValue } from '../lib/encoding/value-codec.ts';
+import { success, unwrap } from '../../lib/outcome.ts';
+import { encodeValue } from '../../lib/encoding/value-codec.ts';
 import { decodeValue } from '../../data/values/decode-value.ts';
-import type { Clock, Sandbox, SandboxHost } from '../platform.ts';
-import type { AppItem } from '../protocol/app-schemas.ts';
-import type { SandboxEvent, SandboxJob, SandboxSpan } from '../protocol/sandbox/sandbox-types.ts';
+import type { Clock, Sandbox, SandboxHost } from '../../platform/ports.ts';
+import type { AppItem } from '../../protocol/app-schemas.ts';
+import type {
+  SandboxEvent,
+  SandboxJob,
+  SandboxSpan,
+} from '../../protocol/sandbox/sandbox-types.ts';
 
 let drifts = 0;
 

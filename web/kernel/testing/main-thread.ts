@@ -1,7 +1,7 @@
 // Charges a kernel processor time for each message, so that a busy tab falls behind as a real one
 // does.
-import { success, type Outcome } from '../lib/outcome.ts';
-import type { Channel, Clock, Link, Transport } from '../platform.ts';
+import { success, type Outcome } from '../../lib/outcome.ts';
+import type { Channel, Clock, Link, Transport } from '../../platform/ports.ts';
 
 export class MainThread {
   busyMs = 0;

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { groupId, identityId, peerId, storeId, type GroupId } from '../lib/ids.ts';
-import type { DirectoryJoin } from '../platform.ts';
+import { groupId, identityId, peerId, storeId, type GroupId } from '../../lib/ids.ts';
+import type { DirectoryJoin } from '../../platform/ports.ts';
 import { MemoryDirectory, type MemoryDirectoryOptions } from './memory-directory.ts';
 import { seededRandom } from './seeded-random.ts';
 import { VirtualClock } from './virtual-clock.ts';

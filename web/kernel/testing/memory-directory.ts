@@ -9,8 +9,8 @@ import {
 import { chooseHalf } from '../../../signaling/directory/regrouping.ts';
 import { Tracker, type TrackerHost } from '../../../signaling/directory/tracker.ts';
 import { defaultServerLimits } from '../../../signaling/limits.ts';
-import { hexOf } from '../lib/bytes/bytes.ts';
-import { groupId, type GroupId, type PeerId } from '../lib/ids.ts';
+import { hexOf } from '../../lib/bytes/bytes.ts';
+import { groupId, type GroupId, type PeerId } from '../../lib/ids.ts';
 import type {
   Clock,
   Directory,
@@ -20,8 +20,8 @@ import type {
   Random,
   Signer,
   TrackerListener,
-} from '../platform.ts';
-import type { TrackerFrame, TrackerRequest } from '../protocol/signaling/tracker.ts';
+} from '../../platform/ports.ts';
+import type { TrackerFrame, TrackerRequest } from '../../protocol/signaling/tracker.ts';
 import { seededRandom } from './seeded-random.ts';
 
 export interface MemoryDirectoryOptions {

@@ -1,7 +1,7 @@
 // One end of a link on the in-memory network. As in SCTP, each channel keeps its order, and
 // messages wait while their way is blocked.
-import type { PeerId } from '../lib/ids.ts';
-import type { Cancel, Channel, Clock, Link } from '../platform.ts';
+import type { PeerId } from '../../lib/ids.ts';
+import type { Cancel, Channel, Clock, Link } from '../../platform/ports.ts';
 
 export type Plane = 'control' | 'data';
 /** A message, or the end of the link after all earlier messages. */

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { peerId } from '../lib/ids.ts';
-import type { Link } from '../platform.ts';
+import { peerId } from '../../lib/ids.ts';
+import type { Link } from '../../platform/ports.ts';
 import { MemoryNetwork, type MemoryNetworkOptions } from './memory-transport.ts';
 import { seededRandom } from './seeded-random.ts';
 import { VirtualClock } from './virtual-clock.ts';

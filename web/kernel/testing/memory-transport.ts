@@ -1,10 +1,10 @@
 // An in-memory `Transport` with the faults of a real network: partitions, crashed and frozen tabs,
 // slow channels. It passes transport-contract.ts and is driven by the clock, so a run is determined
 // by its seed.
-import { success, failure, type Outcome } from '../lib/outcome.ts';
-import type { PeerId } from '../lib/ids.ts';
-import { connectTimeoutMs } from '../limits.ts';
-import type { Link, Random, Transport } from '../platform.ts';
+import { success, failure, type Outcome } from '../../lib/outcome.ts';
+import type { PeerId } from '../../lib/ids.ts';
+import { connectTimeoutMs } from '../../protocol/limits.ts';
+import type { Link, Random, Transport } from '../../platform/ports.ts';
 import { LinkEnd, type FarEnd, type LinkMedium, type LinkPayload } from './memory-link.ts';
 import type { VirtualClock } from './virtual-clock.ts';
 

@@ -1,10 +1,10 @@
 // A peer that completes a valid handshake with a kernel, and then sends whatever the test wants.
-import { makePeerId, type PeerId } from '../lib/ids.ts';
-import { decodeWire, encodeWire } from '../lib/encoding/wire-codec.ts';
-import type { Link, Platform } from '../platform.ts';
+import { makePeerId, type PeerId } from '../../lib/ids.ts';
+import { decodeWire, encodeWire } from '../../lib/encoding/wire-codec.ts';
+import type { Link, Platform } from '../../platform/ports.ts';
 import { handshake } from '../network/handshake.ts';
-import { fragmentLast } from '../protocol/transport/frame.ts';
-import type { Self } from '../service.ts';
+import { fragmentLast } from '../../protocol/transport/frame.ts';
+import type { Self } from '../../platform/service.ts';
 import type { MemoryNetwork } from './memory-transport.ts';
 import { testPlatform } from './test-kernel.ts';
 import type { VirtualClock } from './virtual-clock.ts';

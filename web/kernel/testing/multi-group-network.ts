@@ -1,12 +1,12 @@
 // Full kernels in several groups, with 80 ms round trips and 10 Mbit/s uplinks, for testing and
 // measuring data transfer.
-import type { ObjectId } from '../lib/ids.ts';
-import { unwrap } from '../lib/outcome.ts';
-import { slowTransferMsMax } from '../limits.ts';
-import { memoryStorage } from '../memory-storage.ts';
-import type { Operation, RequestOf } from '../protocol/contract.ts';
-import { blocksContract } from '../protocol/contracts/blocks.ts';
-import type { AskOptions } from '../service.ts';
+import type { ObjectId } from '../../lib/ids.ts';
+import { unwrap } from '../../lib/outcome.ts';
+import { slowTransferMsMax } from '../../protocol/limits.ts';
+import { memoryStorage } from '../../platform/memory-storage.ts';
+import type { Operation, RequestOf } from '../../protocol/contract.ts';
+import { blocksContract } from '../../protocol/contracts/blocks.ts';
+import type { AskOptions } from '../../platform/service.ts';
 import { JobDataSource } from '../services/executor/job-data-source.ts';
 import { seededRandom } from './seeded-random.ts';
 import { TestGroup, type StartOptions, type TestPeer } from './test-group.ts';

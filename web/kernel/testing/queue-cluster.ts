@@ -1,14 +1,14 @@
 // Tabs that run only the queue service, on an in-memory network with the wire codec and optional
 // loss and delay. Ledger and membership are stubs.
-import { groupId, jobId, type PeerId, type RecordId } from '../lib/ids.ts';
-import { unwrap } from '../lib/outcome.ts';
-import type { Storage } from '../platform.ts';
-import { ledgerContract, type JobSummary } from '../protocol/contracts/ledger.ts';
-import { membershipContract } from '../protocol/contracts/membership.ts';
-import { queueContract, type Claim, type Forgery } from '../protocol/contracts/queue.ts';
-import type { Message, Reply } from '../protocol/transport/message.ts';
-import type { Range } from '../protocol/schemas.ts';
-import type { ServiceContext } from '../service.ts';
+import { groupId, jobId, type PeerId, type RecordId } from '../../lib/ids.ts';
+import { unwrap } from '../../lib/outcome.ts';
+import type { Storage } from '../../platform/ports.ts';
+import { ledgerContract, type JobSummary } from '../../protocol/contracts/ledger.ts';
+import { membershipContract } from '../../protocol/contracts/membership.ts';
+import { queueContract, type Claim, type Forgery } from '../../protocol/contracts/queue.ts';
+import type { Message, Reply } from '../../protocol/transport/message.ts';
+import type { Range } from '../../protocol/schemas.ts';
+import type { ServiceContext } from '../../platform/service.ts';
 import { queueService } from '../services/queue/service.ts';
 import { testSigner } from './test-crypto.ts';
 import type { StoppableService } from './stoppable-service.ts';

@@ -1,8 +1,8 @@
 // Scripted donors that speak only to the tracker, for rosters of more machines than kernels could
 // be run.
-import type { PeerId } from '../lib/ids.ts';
-import type { StatusReport } from '../protocol/contracts/roster.ts';
-import type { Announcement } from '../protocol/signaling/tracker.ts';
+import type { PeerId } from '../../lib/ids.ts';
+import type { StatusReport } from '../../protocol/contracts/roster.ts';
+import type { Announcement } from '../../protocol/signaling/tracker.ts';
 import { ReportCipher } from '../services/roster/report-cipher.ts';
 import { fakeOffer } from './fake-resources.ts';
 import { seededRandom } from './seeded-random.ts';

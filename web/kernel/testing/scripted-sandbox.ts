@@ -1,11 +1,11 @@
 // A fake sandbox on a virtual clock: a script gives each item's duration and outcome.
-import { success, failure } from '../lib/outcome.ts';
-import { encodeValue } from '../lib/encoding/value-codec.ts';
+import { success, failure } from '../../lib/outcome.ts';
+import { encodeValue } from '../../lib/encoding/value-codec.ts';
 import { decodeValue } from '../../data/values/decode-value.ts';
-import type { Clock, Sandbox, SandboxHost, SandboxInstance } from '../platform.ts';
-import { flushEveryMs } from '../protocol/sandbox/frame-messages.ts';
-import type { MemoryUse } from '../protocol/sandbox/memory-use.ts';
-import { isStoppableWith } from '../protocol/jobs/job-manifest.ts';
+import type { Clock, Sandbox, SandboxHost, SandboxInstance } from '../../platform/ports.ts';
+import { flushEveryMs } from '../../protocol/sandbox/frame-messages.ts';
+import type { MemoryUse } from '../../protocol/sandbox/memory-use.ts';
+import { isStoppableWith } from '../../protocol/jobs/job-manifest.ts';
 import type {
   SandboxError,
   SandboxEvent,
@@ -13,7 +13,7 @@ import type {
   SandboxSpan,
   SavedStateChunk,
   SaveOptions,
-} from '../protocol/sandbox/sandbox-types.ts';
+} from '../../protocol/sandbox/sandbox-types.ts';
 import { pauseDelayMs, ScriptedThread } from './scripted-thread.ts';
 
 export type Scripted =

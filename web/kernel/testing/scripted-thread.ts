@@ -1,6 +1,6 @@
 // The thread of a scripted sandbox. Its clock stands still while it is paused, or suspended by a
 // throttle.
-import type { Clock } from '../platform.ts';
+import type { Clock } from '../../platform/ports.ts';
 import { TabClock } from './tab-clock.ts';
 
 /** Code goes on for this long after it is asked to pause. */

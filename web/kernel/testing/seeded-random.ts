@@ -1,5 +1,5 @@
 // A deterministic `Random` (sfc32), seeded by a string.
-import type { Random } from '../platform.ts';
+import type { Random } from '../../platform/ports.ts';
 
 export function seededRandom(seed: string): Random {
   let a = 0x9e3779b9;

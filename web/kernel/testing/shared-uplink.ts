@@ -1,6 +1,6 @@
 // Makes the data channels of one tab share an uplink, and counts what they send.
-import { success, type Outcome } from '../lib/outcome.ts';
-import type { Channel, Clock, Link, Transport } from '../platform.ts';
+import { success, type Outcome } from '../../lib/outcome.ts';
+import type { Channel, Clock, Link, Transport } from '../../platform/ports.ts';
 
 export class SharedUplink {
   sentBytes = 0;

@@ -1,5 +1,5 @@
 // What scouts measure on a processor that Lull shares with other programs.
-import type { Machine } from '../platform.ts';
+import type { Machine } from '../../platform/ports.ts';
 import type { VirtualClock } from './virtual-clock.ts';
 
 export interface ProcessorOptions {

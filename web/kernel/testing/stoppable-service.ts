@@ -1,6 +1,6 @@
 // Lets a test that runs a service without a kernel stop it as the kernel does.
-import type { Contract } from '../protocol/contract.ts';
-import type { Service, ServiceContext, ServiceFactory } from '../service.ts';
+import type { Contract } from '../../protocol/contract.ts';
+import type { Service, ServiceContext, ServiceFactory } from '../../platform/service.ts';
 
 export interface StoppableService<C extends Contract = Contract> extends Service<C> {
   stop(): Promise<void>;

@@ -1,7 +1,7 @@
 // The contract suite of the `Storage` port.
-import { isHex32 } from '../lib/ids.ts';
-import type { Outcome } from '../lib/outcome.ts';
-import type { Storage } from '../platform.ts';
+import { isHex32 } from '../../lib/ids.ts';
+import type { Outcome } from '../../lib/outcome.ts';
+import type { Storage } from '../../platform/ports.ts';
 import { assertEqual, assertTrue, type SuiteApi } from './contract-suite.ts';
 
 export interface StorageUnderTest {

@@ -1,11 +1,11 @@
 // A group of full kernels for storage tests: put and get objects, inspect their health, and count
 // network traffic.
-import { concatBytes } from '../lib/bytes/bytes.ts';
-import type { ObjectId } from '../lib/ids.ts';
-import { unwrap } from '../lib/outcome.ts';
-import { segmentBytes } from '../limits.ts';
-import { blocksContract } from '../protocol/contracts/blocks.ts';
-import type { PublicationOf, ReplyOf } from '../protocol/contract.ts';
+import { concatBytes } from '../../lib/bytes/bytes.ts';
+import type { ObjectId } from '../../lib/ids.ts';
+import { unwrap } from '../../lib/outcome.ts';
+import { segmentBytes } from '../../protocol/limits.ts';
+import { blocksContract } from '../../protocol/contracts/blocks.ts';
+import type { PublicationOf, ReplyOf } from '../../protocol/contract.ts';
 import type { MemoryNetworkOptions } from './memory-transport.ts';
 import { seededRandom } from './seeded-random.ts';
 import { TestGroup, type TestPeer } from './test-group.ts';

@@ -1,6 +1,6 @@
 // One tab's clock on top of the world clock, with its own origin and drift. Timers are deferred
 // while the tab is frozen or asleep, late while it is hidden, and never fire once it is dead.
-import type { Cancel, Clock } from '../platform.ts';
+import type { Cancel, Clock } from '../../platform/ports.ts';
 
 export interface TabClockOptions {
   /** The initial value of `now`. Default: the world's. */

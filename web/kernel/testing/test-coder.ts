@@ -1,6 +1,6 @@
 // A `Coder` that runs on the calling thread, for tests and the simulator, which have no Worker.
-import { encodeScalar, recoverScalar } from '../lib/erasure/scalar-coder.ts';
-import type { Coder } from '../platform.ts';
+import { encodeScalar, recoverScalar } from '../../lib/erasure/scalar-coder.ts';
+import type { Coder } from '../../platform/ports.ts';
 
 export const testCoder: Coder = {
   async encode(segment, k, n) {

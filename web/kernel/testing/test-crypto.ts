@@ -1,9 +1,9 @@
 // A digest and a signer that resolve in a deterministic order. The digest is real SHA-256; the
 // signature is only a hash keyed by the identity.
 import { hash as hashOf } from 'node:crypto';
-import { concatBytes, equalBytes, hexOf } from '../lib/bytes/bytes.ts';
-import { identityId, type IdentityId } from '../lib/ids.ts';
-import type { Digest, Signer } from '../platform.ts';
+import { concatBytes, equalBytes, hexOf } from '../../lib/bytes/bytes.ts';
+import { identityId, type IdentityId } from '../../lib/ids.ts';
+import type { Digest, Signer } from '../../platform/ports.ts';
 
 /** Node's hash is synchronous, and several times faster than one in JavaScript. */
 const hash = (bytes: Uint8Array) => new Uint8Array(hashOf('sha256', bytes, 'buffer'));

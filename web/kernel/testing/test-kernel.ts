@@ -1,7 +1,7 @@
 // Starts a single kernel with chosen services on the in-memory network.
 import { startKernel, type Kernel } from '../kernel.ts';
-import { memoryStorage } from '../memory-storage.ts';
-import type { Platform } from '../platform.ts';
+import { memoryStorage } from '../../platform/memory-storage.ts';
+import type { Platform } from '../../platform/ports.ts';
 import type { AnyServiceFactory } from '../service-catalogue.ts';
 import { recordDecision } from './decision-trail.ts';
 import { seededRandom } from './seeded-random.ts';

@@ -1,9 +1,9 @@
 // The contract suite of the `Transport` port. Both ends run in one realm, so that both can be
 // inspected.
-import { peerId, type PeerId } from '../lib/ids.ts';
-import type { Outcome } from '../lib/outcome.ts';
-import type { Channel, Link, Transport } from '../platform.ts';
-import type { LinkRoute } from '../protocol/contracts/network.ts';
+import { peerId, type PeerId } from '../../lib/ids.ts';
+import type { Outcome } from '../../lib/outcome.ts';
+import type { Channel, Link, Transport } from '../../platform/ports.ts';
+import type { LinkRoute } from '../../protocol/contracts/network.ts';
 import { assertEqual, assertTrue, type SuiteApi, type Until } from './contract-suite.ts';
 
 export interface TransportUnderTest {

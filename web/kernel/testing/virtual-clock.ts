@@ -1,7 +1,7 @@
 // A clock that the test advances. All microtasks run between two timers, so a run is deterministic.
-import { rethrowFailedAssertion } from '../lib/assert.ts';
-import { popTimer, pushTimer, type Timer } from '../lib/async/timer-heap.ts';
-import type { Cancel, Clock } from '../platform.ts';
+import { rethrowFailedAssertion } from '../../lib/assert.ts';
+import { popTimer, pushTimer, type Timer } from '../../lib/async/timer-heap.ts';
+import type { Cancel, Clock } from '../../platform/ports.ts';
 
 /** Most distant timers are cancelled, so they wait outside the heap, in buckets of this length. */
 const bucketMs = 1_024;

@@ -1,9 +1,9 @@
 // The simulated world of all tests and simulations with full kernels: a clock, a network, a
 // directory, and the way to open a tab on them.
 import { startKernel, type Kernel } from '../kernel.ts';
-import { success, type Outcome } from '../lib/outcome.ts';
-import type { Machine, MachineListener, Transport } from '../platform.ts';
-import { resourcesContract, type Limits } from '../protocol/contracts/resources.ts';
+import { success, type Outcome } from '../../lib/outcome.ts';
+import type { Machine, MachineListener, Transport } from '../../platform/ports.ts';
+import { resourcesContract, type Limits } from '../../protocol/contracts/resources.ts';
 import type { MemoryDirectory } from './memory-directory.ts';
 import type { MemoryNetwork } from './memory-transport.ts';
 import { testPlatform, type TestPlatformOptions } from './test-kernel.ts';

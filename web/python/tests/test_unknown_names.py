@@ -9,7 +9,7 @@ import lull
 from lull._base.unknown_names import nearest_name
 from lull._transport.gateway import DefaultSite, current_gateway
 
-CASES = pathlib.Path(__file__).parents[2] / "kernel/lib/unknown-names.json"
+CASES = pathlib.Path(__file__).parents[2] / "lib/unknown-names.json"
 
 
 def test_the_nearest_name_is_the_same_as_in_the_sdk():

@@ -5,8 +5,8 @@ import {
   type AppSettings,
   type RestartOptions,
 } from '../../client/api/app-spec.ts';
-import { parseJson } from '../../kernel/lib/encoding/exact-json.ts';
-import { parseInvite } from '../../kernel/lib/identity/invite-link.ts';
+import { parseJson } from '../../lib/encoding/exact-json.ts';
+import { parseInvite } from '../../lib/identity/invite-link.ts';
 import { defaultSiteUrl } from '../../client/node/site.ts';
 import { credentialIn } from '../../data/text/app-link-credential.ts';
 import {

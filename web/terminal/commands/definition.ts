@@ -1,6 +1,6 @@
 // The shape of a command definition (help, flags and parser), and helpers for parsing flags.
 import { valueError, type Option, type Options } from '../../client/api/option.ts';
-import { parseJson } from '../../kernel/lib/encoding/exact-json.ts';
+import { parseJson } from '../../lib/encoding/exact-json.ts';
 import type { Environment } from '../../client/node/folders.ts';
 
 /** Invalid arguments or input. The message is shown to the user. */

@@ -2,7 +2,7 @@
 import type { ResultsInput } from '../../client/api/types.ts';
 import { separatorNames, separators } from '../../data/text/table/separators.ts';
 import type { ColumnType, TableOptions } from '../../data/text/table/options.ts';
-import { isHex64 } from '../../kernel/lib/ids.ts';
+import { isHex64 } from '../../lib/ids.ts';
 import {
   flagName,
   parseIntegerArgument,

@@ -1,6 +1,6 @@
 // Defines the commands that list, inspect and control existing jobs.
 import { jobOptions } from '../../client/api/job-spec.ts';
-import { isHex64 } from '../../kernel/lib/ids.ts';
+import { isHex64 } from '../../lib/ids.ts';
 import {
   parseIntegerArgument,
   parseOptionFlags,

@@ -1,6 +1,6 @@
 // The flags with which a store's operator asks to hear of jobs.
 import type { NotifySettings } from '../../client/node/notify/start-notifier.ts';
-import { isHex64 } from '../../kernel/lib/ids.ts';
+import { isHex64 } from '../../lib/ids.ts';
 import { UsageError, type Invocation } from './definition.ts';
 
 export const notifyFlags = {

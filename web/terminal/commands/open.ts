@@ -1,5 +1,5 @@
 // Defines `lull open`.
-import { isHex64 } from '../../kernel/lib/ids.ts';
+import { isHex64 } from '../../lib/ids.ts';
 import { defaultSiteUrl } from '../../client/node/site.ts';
 import { UsageError, type CommandDefinition } from './definition.ts';
 import {

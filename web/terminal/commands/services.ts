@@ -1,5 +1,5 @@
 // Defines `lull peers`, `lull services` and `lull request`.
-import { callTimeoutMsMax, userRequestTimeoutMs } from '../../kernel/limits.ts';
+import { callTimeoutMsMax, userRequestTimeoutMs } from '../../protocol/limits.ts';
 import { parseIntegerArgument, UsageError, type CommandDefinition } from './definition.ts';
 import { siteFlags, parseSiteFlags, type SiteFlagValues } from './site-flags.ts';
 

@@ -1,11 +1,7 @@
 // The flags of every command that uses a site.
 import { defaultIdentityFile } from '../../client/node/identity-file.ts';
 import { parseSiteUrl } from '../../client/node/site.ts';
-import {
-  damagedLinkMessage,
-  markedLink,
-  parseLink,
-} from '../../kernel/lib/identity/private-link.ts';
+import { damagedLinkMessage, markedLink, parseLink } from '../../lib/identity/private-link.ts';
 import { UsageError, type Invocation } from './definition.ts';
 
 export interface SiteFlagValues {

@@ -5,7 +5,7 @@ import {
   purposeCharsMax,
   senderCharsMax,
   type Cause,
-} from '../../kernel/lib/identity/invite-link.ts';
+} from '../../lib/identity/invite-link.ts';
 import { UsageError, type CommandDefinition, type Flags } from './definition.ts';
 import { notifySettingsOf } from './notify-flags.ts';
 import { storeFlags, storeSettingsOf, type StoreSettings } from './store.ts';

@@ -1,5 +1,5 @@
 // Defines the commands that show and free the user's storage.
-import { isHex64 } from '../../kernel/lib/ids.ts';
+import { isHex64 } from '../../lib/ids.ts';
 import { UsageError, type CommandDefinition } from './definition.ts';
 import { siteFlags, parseSiteFlags, type SiteFlagValues } from './site-flags.ts';
 

@@ -1,5 +1,5 @@
 // Defines `lull usage`.
-import { isHex64 } from '../../kernel/lib/ids.ts';
+import { isHex64 } from '../../lib/ids.ts';
 import type { UsageOptions } from '../../client/api/usage-types.ts';
 import { UsageError, type CommandDefinition } from './definition.ts';
 import { parseOutputFormat } from './output-flags.ts';

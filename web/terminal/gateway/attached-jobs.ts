@@ -1,11 +1,11 @@
 // Ends a job whose attached client is gone, so that donors do not compute for a killed program. A
 // broken connection looks the same, so the client has a grace period in which to attach again.
 // If the gateway dies too, its heartbeats stop, and donors pause the job.
-import { RangeSet } from '../../kernel/lib/collections/range-map.ts';
-import { hasEnded } from '../../kernel/lib/jobs/terminal-states.ts';
+import { RangeSet } from '../../lib/collections/range-map.ts';
+import { hasEnded } from '../../protocol/jobs/terminal-states.ts';
 import { LullError } from '../../client/sdk/errors.ts';
 import type { Job } from '../../client/api/types.ts';
-import { undecidedCount } from '../../kernel/lib/jobs/item-counts.ts';
+import { undecidedCount } from '../../protocol/jobs/item-counts.ts';
 
 /** lull.py makes its last attempt after 16 s, or later on a busy machine. */
 export const gracePeriodMs = 30_000;

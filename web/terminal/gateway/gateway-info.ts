@@ -2,7 +2,7 @@
 import { createHash } from 'node:crypto';
 import type { NodeNet } from '../../client/node/connect.ts';
 import { version } from '../../client/node/version.ts';
-import { parseInvite } from '../../kernel/lib/identity/invite-link.ts';
+import { parseInvite } from '../../lib/identity/invite-link.ts';
 import type { GatewayCommand } from '../commands/gateway.ts';
 import { countOtherPeers } from '../output/job-status.ts';
 

@@ -6,7 +6,7 @@ import {
   runtimeRegistry,
   type Runtime,
 } from '../../client/api/runtimes.ts';
-import { jobNameCharsMax } from '../../kernel/limits.ts';
+import { jobNameCharsMax } from '../../protocol/limits.ts';
 import { handOver } from '../../client/sdk/inputs/capture-inputs.ts';
 import { badInput } from '../../client/sdk/errors.ts';
 import type { Inputs, JobSpec } from '../../client/api/types.ts';

@@ -7,7 +7,7 @@ import { readTableInput } from '../../client/sdk/inputs/table-input.ts';
 import { tagged } from '../../data/text/json/typed-json.ts';
 import { toJson } from '../../data/values/write-json.ts';
 import { decodeItemForPython } from '../../data/values/python/decode-item.ts';
-import { slicePacked, unpack } from '../../kernel/lib/bytes/packed-list.ts';
+import { slicePacked, unpack } from '../../lib/bytes/packed-list.ts';
 import type { CommandContext } from '../command-context.ts';
 import { parseBody } from './parse-job-request.ts';
 

@@ -1,7 +1,7 @@
 // Describes what the gateway is sending to the network, for clients whose requests wait for it.
 import type { NodeNet } from '../../client/node/connect.ts';
 import type { ObjectRef, PutOptions } from '../../client/api/types.ts';
-import { TransferMeter } from '../../kernel/lib/jobs/transfer-meter.ts';
+import { TransferMeter } from '../../protocol/jobs/transfer-meter.ts';
 import { describeActivity } from '../../data/text/describe-activity.ts';
 
 export class RunningUploads {

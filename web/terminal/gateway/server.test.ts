@@ -4,7 +4,7 @@ import { createServer, type Server } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import Ajv from 'ajv/dist/2020.js';
 import { afterAll, beforeAll, describe, expect, test, onTestFinished, vi } from 'vitest';
-import { envelope, readEnvelope } from '../../kernel/lib/encoding/soap.ts';
+import { envelope, readEnvelope } from '../../lib/encoding/soap.ts';
 import { totalsOf } from '../../data/timing/time-account.ts';
 import type { App, AppInfo } from '../../client/api/app-types.ts';
 import type { Job, Result } from '../../client/api/types.ts';

@@ -17,7 +17,7 @@ import { openApi } from './openapi.ts';
 import type { RequestContext, GatewayRoute } from './route.ts';
 import { routes } from './routes.ts';
 import { RunningUploads } from './running-uploads.ts';
-import { unknownNameMessage } from '../../kernel/lib/unknown-names.ts';
+import { unknownNameMessage } from '../../lib/unknown-names.ts';
 
 interface Fault {
   readonly code: string;

@@ -10,7 +10,7 @@ import {
   soapNamespace,
   VersionMismatchError,
   type XmlElement,
-} from '../../kernel/lib/encoding/soap.ts';
+} from '../../lib/encoding/soap.ts';
 import type { Job, JobSpec } from '../../client/api/types.ts';
 import { parseTypedJson } from '../../data/text/json/typed-json.ts';
 import { toJsonLine } from '../output/formatted-result-stream.ts';

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { Readable } from 'node:stream';
 import { afterAll, expect, test } from 'vitest';
 import { LullError } from '../../client/sdk/errors.ts';
-import { damagedLinkMessage, markedLink } from '../../kernel/lib/identity/private-link.ts';
+import { damagedLinkMessage, markedLink } from '../../lib/identity/private-link.ts';
 import { runAppCommand } from './apps.ts';
 import { parseArguments } from '../parse-arguments.ts';
 import type { AppCommand } from '../commands/apps.ts';

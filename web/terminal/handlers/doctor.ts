@@ -3,7 +3,7 @@ import { openSite, type OpenedSite } from '../../client/node/open-site.ts';
 import { parseSiteUrl } from '../../client/node/site.ts';
 import { nativeWebRtc } from '../../client/node/shims/native-webrtc.ts';
 import { LullError } from '../../client/sdk/errors.ts';
-import { protocolVersion } from '../../kernel/limits.ts';
+import { protocolVersion } from '../../protocol/limits.ts';
 import { exitCodes, untilInterrupted, type CommandContext } from '../command-context.ts';
 import type { DoctorCommand } from '../commands/doctor.ts';
 import { checkAddress } from '../../client/node/doctor/check-address.ts';

@@ -3,7 +3,7 @@
 import { markSourceChecked } from '../../client/api/checked-source.ts';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { descriptorOf } from '../../client/api/runtimes.ts';
-import { hasEnded } from '../../kernel/lib/jobs/terminal-states.ts';
+import { hasEnded } from '../../protocol/jobs/terminal-states.ts';
 import type { NodeNet } from '../../client/node/connect.ts';
 import type { Job } from '../../client/api/types.ts';
 import { pageLinkOf } from '../commands/site-flags.ts';
@@ -59,8 +59,8 @@ import {
   RefusedFileError,
   type ItemNames,
 } from '../output/output-file-writer.ts';
-import { countItems } from '../../kernel/lib/collections/range-list.ts';
-import { isTransferring, isWaitingFor } from '../../kernel/lib/jobs/activity.ts';
+import { countItems } from '../../lib/collections/range-list.ts';
+import { isTransferring, isWaitingFor } from '../../protocol/jobs/activity.ts';
 
 const drawEveryMs = 500;
 /** An interrupted run of this length is worth resuming. */

@@ -2,7 +2,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Job } from '../../client/api/types.ts';
 import { LullError } from '../../client/sdk/errors.ts';
-import { wasStopped } from '../../kernel/lib/jobs/terminal-states.ts';
+import { wasStopped } from '../../protocol/jobs/terminal-states.ts';
 
 /** How long cancelling or pausing a job may take before the process exits anyway. */
 const finalCallMsMax = 5_000;

@@ -5,7 +5,7 @@ import type { ListCommand } from '../commands/jobs.ts';
 import { localTime, statusLine } from '../output/job-status.ts';
 import { exitCodes, withNet, type CommandContext } from '../command-context.ts';
 import { formatColumns } from '../output/text-table.ts';
-import { doneCount, totalCount } from '../../kernel/lib/jobs/item-counts.ts';
+import { doneCount, totalCount } from '../../protocol/jobs/item-counts.ts';
 
 export function listJobs(command: ListCommand, context: CommandContext): Promise<number> {
   return withNet(command, context, async (net) => {

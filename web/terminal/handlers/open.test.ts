@@ -1,7 +1,7 @@
 import { readFile } from 'node:fs/promises';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { privateMode } from '../../../signaling/testing/file-modes.ts';
-import { markedLink } from '../../kernel/lib/identity/private-link.ts';
+import { markedLink } from '../../lib/identity/private-link.ts';
 import { exitCodes } from '../command-context.ts';
 import { TestTerminal } from '../testing/test-terminal.ts';
 import { openDashboard } from './open.ts';

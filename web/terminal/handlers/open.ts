@@ -2,9 +2,9 @@
 import { readOrCreateIdentity } from '../../client/node/identity-file.ts';
 import { openSite } from '../../client/node/open-site.ts';
 import { defaultSiteUrl, parseSiteUrl } from '../../client/node/site.ts';
-import { controlFragment } from '../../kernel/lib/identity/control-link.ts';
-import { parseInvite } from '../../kernel/lib/identity/invite-link.ts';
-import { markedLink } from '../../kernel/lib/identity/private-link.ts';
+import { controlFragment } from '../../lib/identity/control-link.ts';
+import { parseInvite } from '../../lib/identity/invite-link.ts';
+import { markedLink } from '../../lib/identity/private-link.ts';
 import { exitCodes, stderrReporter, type CommandContext } from '../command-context.ts';
 import type { OpenCommand } from '../commands/open.ts';
 import { openInBrowser } from '../output/open-in-browser.ts';

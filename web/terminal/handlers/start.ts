@@ -7,8 +7,8 @@ import { fingerprintOf, openNetworkKey } from '../../client/node/store/network-k
 import { operatorFolderIn, recordOperatorFolder } from '../../client/node/store/operator-folder.ts';
 import { privateFolder } from '../../client/node/store/store-folder.ts';
 import { deferred } from '../../client/sdk/lib/deferred.ts';
-import { inviteFragment } from '../../kernel/lib/identity/invite-link.ts';
-import type { KeyFingerprint } from '../../kernel/lib/identity/rotatable-key.ts';
+import { inviteFragment } from '../../lib/identity/invite-link.ts';
+import type { KeyFingerprint } from '../../lib/identity/rotatable-key.ts';
 import type { ServeCommand } from '../commands/site.ts';
 import type { StoreSettings } from '../commands/store.ts';
 import { untilInterrupted, exitCodes, type CommandContext } from '../command-context.ts';

@@ -1,6 +1,6 @@
 // Implements `lull storage` and `lull delete`.
 import { deleteEach } from '../../client/api/delete-each.ts';
-import { hasEnded } from '../../kernel/lib/jobs/terminal-states.ts';
+import { hasEnded } from '../../protocol/jobs/terminal-states.ts';
 import { LullError } from '../../client/sdk/errors.ts';
 import { bytes as formatBytes, plural } from '../../data/text/format.ts';
 import { exitCodes, stderrReporter, withNet, type CommandContext } from '../command-context.ts';

@@ -6,8 +6,8 @@ import { expect, onTestFinished, test } from 'vitest';
 import { parseSiteUrl, siteFetch } from '../../client/node/site.ts';
 import { openLmdbStorage } from '../../client/node/store/lmdb-storage.ts';
 import { databaseFile } from '../../client/node/store/store-folder.ts';
-import { unwrap } from '../../kernel/lib/outcome.ts';
-import type { Storage } from '../../kernel/platform.ts';
+import { unwrap } from '../../lib/outcome.ts';
+import type { Storage } from '../../platform/ports.ts';
 import { builtProgram, root } from '../testing/built-program.ts';
 
 const lab = builtProgram();

@@ -1,7 +1,7 @@
 // Implements `lull store`: supervises a store node until interrupted.
 import { resolve } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
-import { backoffMs } from '../../kernel/lib/async/backoff.ts';
+import { backoffMs } from '../../lib/async/backoff.ts';
 import { checkSiteVersion } from '../../client/node/version.ts';
 import { storesFolder } from '../../client/node/folders.ts';
 import { findNetworkFolder, labelFolder } from '../../client/node/network-folder.ts';

@@ -1,6 +1,6 @@
 // Lines of typed JSON whose large byte strings travel raw, as attachments ahead of their line
 // (docs/reference/http.md). Read by web/python/lull/_transport/lines.py.
-import { filesIn, readFiles } from '../../kernel/lib/encoding/file-values.ts';
+import { filesIn, readFiles } from '../../lib/encoding/file-values.ts';
 import { base64Of } from '../../data/values/base64.ts';
 import { toTypedJson } from '../../data/text/json/typed-json.ts';
 

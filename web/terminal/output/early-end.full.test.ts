@@ -11,7 +11,7 @@ import { setImmediate as nextTurn } from 'node:timers/promises';
 import fc from 'fast-check';
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';
 import { downloadResults } from '../../dashboard/job/results/download-results.ts';
-import { envelope } from '../../kernel/lib/encoding/soap.ts';
+import { envelope } from '../../lib/encoding/soap.ts';
 import { TestGroup } from '../../kernel/testing/test-group.ts';
 import type { NodeNet } from '../../client/node/connect.ts';
 import { lullOf } from '../../client/sdk/testing/lull-of.ts';

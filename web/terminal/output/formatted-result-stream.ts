@@ -3,8 +3,8 @@
 import { withMappedStacks } from '../../client/api/failures.ts';
 import { finishedResults } from '../../client/api/finished-results.ts';
 import { printedOf } from '../../data/text/program-output.ts';
-import { fileBytes, filesIn, readFiles } from '../../kernel/lib/encoding/file-values.ts';
-import { RangeSet, type Span } from '../../kernel/lib/collections/range-map.ts';
+import { fileBytes, filesIn, readFiles } from '../../lib/encoding/file-values.ts';
+import { RangeSet, type Span } from '../../lib/collections/range-map.ts';
 import { LullError } from '../../client/sdk/errors.ts';
 import type { ItemFailure, Job, Result } from '../../client/api/types.ts';
 import type { CsvOptions } from '../../data/text/csv/write-csv.ts';

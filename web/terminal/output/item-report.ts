@@ -1,6 +1,6 @@
 // Reports on individual items on standard error: failures, logs, renamed folders and missing
 // results. Each kind is bounded.
-import { RangeSet } from '../../kernel/lib/collections/range-map.ts';
+import { RangeSet } from '../../lib/collections/range-map.ts';
 import type { FailedItem, ItemLogs, ResultBatch } from './formatted-result-stream.ts';
 import { sanitizeForTerminal } from './sanitize.ts';
 

@@ -3,7 +3,7 @@
 import { existsSync } from 'node:fs';
 import { lstat, mkdir, readFile, rename, rm, stat, writeFile } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
-import { isSharedPath } from '../../kernel/lib/jobs/validate-shared-path.ts';
+import { isSharedPath } from '../../protocol/jobs/validate-shared-path.ts';
 import { Quarantine, quarantinedPath } from './quarantine.ts';
 import { causeOf, OutputError } from './stdout-writer.ts';
 import type { ItemOutputFile } from './formatted-result-stream.ts';

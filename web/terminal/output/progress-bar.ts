@@ -1,7 +1,7 @@
 // A single-line progress bar for a terminal.
 import { withOptOutFlag } from '../../data/text/opt-out.ts';
 import type { JobStatusReport } from './job-status.ts';
-import { doneCount, totalCount } from '../../kernel/lib/jobs/item-counts.ts';
+import { doneCount, totalCount } from '../../protocol/jobs/item-counts.ts';
 
 const barWidth = 24;
 const integerFormat = new Intl.NumberFormat('en', { maximumFractionDigits: 0 });

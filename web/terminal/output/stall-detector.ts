@@ -2,7 +2,7 @@
 // standard error is a file.
 import type { JobStatusReport } from './job-status.ts';
 import { withOptOutFlag } from '../../data/text/opt-out.ts';
-import { isTransferring, isWaitingFor } from '../../kernel/lib/jobs/activity.ts';
+import { isTransferring, isWaitingFor } from '../../protocol/jobs/activity.ts';
 
 const stallMs = 10_000;
 const transferEveryMs = 15_000;

@@ -17,7 +17,7 @@ import { fingerprintOf, openNetworkKey } from '../../client/node/store/network-k
 import { operatorFolderIn, recordOperatorFolder } from '../../client/node/store/operator-folder.ts';
 import { privateFolder } from '../../client/node/store/store-folder.ts';
 import { LullError, messageOf } from '../../client/sdk/errors.ts';
-import { inviteFragment } from '../../kernel/lib/identity/invite-link.ts';
+import { inviteFragment } from '../../lib/identity/invite-link.ts';
 import { stderrReporter, untilInterrupted, type CommandContext } from '../command-context.ts';
 import type { ShareCommand } from '../commands/share.ts';
 import { superviseStore } from '../handlers/store.ts';

@@ -1,6 +1,6 @@
 // Keeps a tunnel running: learns its address from its output, checks that the address leads to this
 // site, and restarts the program when it ends or its address is lost.
-import { backoffMs } from '../../kernel/lib/async/backoff.ts';
+import { backoffMs } from '../../lib/async/backoff.ts';
 import { originsIn, type TunnelProgram } from './tunnel-programs.ts';
 
 /**

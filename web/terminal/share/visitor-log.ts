@@ -1,9 +1,9 @@
 // Tells the user of `lull share` who joins and leaves from other machines.
 import type { Visitor } from '../../../signaling/directory/directory.ts';
 import type { ChosenName } from '../../client/node/store/store-messages.ts';
-import { browserNameOf } from '../../kernel/lib/identity/browser-name.ts';
-import { nameOf } from '../../kernel/lib/identity/generated-names.ts';
-import { sanitizeDisplayName } from '../../kernel/lib/identity/sanitize-display-name.ts';
+import { browserNameOf } from '../../lib/identity/browser-name.ts';
+import { nameOf } from '../../lib/identity/generated-names.ts';
+import { sanitizeDisplayName } from '../../lib/identity/sanitize-display-name.ts';
 
 /**
  * A visitor counts as gone only after this long, so that a reload or a short loss of the connection

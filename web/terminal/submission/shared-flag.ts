@@ -1,6 +1,6 @@
 // Opens the files of `--shared <path>[=<name>]`.
 import { basename, relative, resolve } from 'node:path';
-import { forEachConcurrently } from '../../kernel/lib/async/for-each-concurrently.ts';
+import { forEachConcurrently } from '../../lib/async/for-each-concurrently.ts';
 import { findSharedFiles, type SharedRoot } from '../../client/node/shared-files.ts';
 import { stderrReporter, type CommandContext } from '../command-context.ts';
 import { pathExists, throwReadError, type InputFiles } from '../input/input-files.ts';

@@ -1,16 +1,16 @@
 // A sandbox that hands out its spans as plain data, and reports the results that it is given.
 import { inputOf } from '../../../worker/item/item-value-codec.ts';
 import { ResultBatch } from '../../../worker/sandbox/result-batch.ts';
-import { concatBytes } from '../../kernel/lib/bytes/bytes.ts';
-import { encodeValue } from '../../kernel/lib/encoding/value-codec.ts';
-import { success } from '../../kernel/lib/outcome.ts';
-import type { Clock, Sandbox, SandboxHost } from '../../kernel/platform.ts';
+import { concatBytes } from '../../lib/bytes/bytes.ts';
+import { encodeValue } from '../../lib/encoding/value-codec.ts';
+import { success } from '../../lib/outcome.ts';
+import type { Clock, Sandbox, SandboxHost } from '../../platform/ports.ts';
 import type {
   SandboxError,
   SandboxEvent,
   SandboxJob,
   SandboxSpan,
-} from '../../kernel/protocol/sandbox/sandbox-types.ts';
+} from '../../protocol/sandbox/sandbox-types.ts';
 import { decodeForPython } from '../../data/values/decode-value.ts';
 import { decodeItemForPython } from '../../data/values/python/decode-item.ts';
 

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { codeCacheBytesMax } from '../../../web/kernel/protocol/sandbox/code-cache.ts';
+import { codeCacheBytesMax } from '../../../web/protocol/sandbox/code-cache.ts';
 import { BytecodeCache } from './bytecode-cache.ts';
 
 const key = '0123456789abcdef';

@@ -1,7 +1,7 @@
 // Holds the bytecode of packages for cached_imports.py, outside Python's limited memory.
 //
 // An entry: its key (16 hex digits), the bytecode's length (uint32), and the bytecode.
-import { codeCacheBytesMax, entryCostOf } from '../../../web/kernel/protocol/sandbox/code-cache.ts';
+import { codeCacheBytesMax, entryCostOf } from '../../../web/protocol/sandbox/code-cache.ts';
 import type { CodeCache } from '../engine.ts';
 import type { StackSwitcher } from './stack-switching.ts';
 

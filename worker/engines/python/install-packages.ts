@@ -2,8 +2,8 @@
 // which resolves a path, so this one puts the files straight into the folders of Emscripten's MEMFS.
 import type { PyodideAPI } from 'pyodide';
 import type { PyCallable, PyProxy } from 'pyodide/ffi';
-import { withReadAhead } from '../../../web/kernel/lib/async/with-read-ahead.ts';
-import { concatBytes } from '../../../web/kernel/lib/bytes/bytes.ts';
+import { withReadAhead } from '../../../web/lib/async/with-read-ahead.ts';
+import { concatBytes } from '../../../web/lib/bytes/bytes.ts';
 import type { EngineContext } from '../engine.ts';
 import { explainInstallError } from './explain-install-error.ts';
 import { fileMode, nodeAt, type FileNode } from './file-nodes.ts';

@@ -1,14 +1,14 @@
 // Loads a job's module into a Python interpreter and runs its items. program.py is the Python side.
 import type { PyodideAPI } from 'pyodide';
 import type { PyProxy } from 'pyodide/ffi';
-import { encodedPythonValue } from '../../../web/kernel/lib/encoding/encoded-python-value.ts';
+import { encodedPythonValue } from '../../../web/lib/encoding/encoded-python-value.ts';
 import { decodeItemForPython } from '../../../web/data/values/python/decode-item.ts';
-import { encodePlain } from '../../../web/kernel/lib/encoding/value-codec.ts';
+import { encodePlain } from '../../../web/lib/encoding/value-codec.ts';
 import {
   pythonCrash,
   spentInterpreter,
   stackOverflow,
-} from '../../../web/kernel/lib/jobs/interpreter-crash.ts';
+} from '../../../web/protocol/jobs/interpreter-crash.ts';
 import type { ClockState } from '../../item/clock.ts';
 import type { Program, EngineContext } from '../engine.ts';
 import { BytecodeCache } from './bytecode-cache.ts';

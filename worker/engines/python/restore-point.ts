@@ -5,7 +5,7 @@
 // What cannot be put back is refused. This guards against accidents only: code that wants to can
 // reach the Worker's realm unnoticed.
 import type { PyodideAPI } from 'pyodide';
-import { equalBytes } from '../../../web/kernel/lib/bytes/bytes.ts';
+import { equalBytes } from '../../../web/lib/bytes/bytes.ts';
 import { ObjectSnapshot } from './object-snapshot.ts';
 
 interface FileNode {

@@ -2,7 +2,7 @@
 // interpreter then neither copies nor keeps resident.
 //
 // Format: Pyodide's header, the memory's size (uint32), then each block's address (uint32) and bytes.
-import { concatBytes } from '../../../web/kernel/lib/bytes/bytes.ts';
+import { concatBytes } from '../../../web/lib/bytes/bytes.ts';
 
 /** So large that every block of a module's static data is in the image, and is overwritten. */
 const blockBytes = 2 ** 20;

@@ -3,7 +3,7 @@
 // Pyodide's own stack switching would be visible: it runs other tasks meanwhile, and forgets context
 // variables, such as the precision of `decimal`, after each call.
 import type { PyCallable } from 'pyodide/ffi';
-import { sliceMs } from '../../../web/kernel/protocol/sandbox/frame-messages.ts';
+import { sliceMs } from '../../../web/protocol/sandbox/frame-messages.ts';
 import { jspi, suspensionPoint } from './suspension-point.ts';
 
 type Instantiate = (imports: WebAssembly.Imports, done: unknown) => unknown;

@@ -1,7 +1,7 @@
 // Prepares values for Python. Pyodide's conversion (JsProxy.to_py) handles numbers, strings, arrays
 // and plain objects correctly. Other types are wrapped here, and program.py unwraps them.
-import { isFile, type FileLike } from '../../../web/kernel/lib/encoding/file-values.ts';
-import { pythonBytesOf } from '../../../web/kernel/lib/encoding/encoded-python-value.ts';
+import { isFile, type FileLike } from '../../../web/lib/encoding/file-values.ts';
+import { pythonBytesOf } from '../../../web/lib/encoding/encoded-python-value.ts';
 import type { PythonRow } from '../../../web/data/values/python/decode-item.ts';
 
 /** Not a plain object, so Pyodide's conversion delegates it to program.py. */

@@ -1,6 +1,6 @@
 // Runs inside the Worker of node-worker.ts: loads the engine's script, and passes items as the task
 // runtime does.
-import { encodeValue } from '../../../web/kernel/lib/encoding/value-codec.ts';
+import { encodeValue } from '../../../web/lib/encoding/value-codec.ts';
 import { decodeValue } from '../../../web/data/values/decode-value.ts';
 import { heldFiles } from '../../sandbox/in-memory-blobs.ts';
 import { PackedFiles } from '../../item/packed-files.ts';

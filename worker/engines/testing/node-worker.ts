@@ -3,11 +3,11 @@
 // starts fast enough for unit tests.
 import { Worker } from 'node:worker_threads';
 import { gunzipSync } from 'node:zlib';
-import { concatBytes } from '../../../web/kernel/lib/bytes/bytes.ts';
-import { encodeValue } from '../../../web/kernel/lib/encoding/value-codec.ts';
+import { concatBytes } from '../../../web/lib/bytes/bytes.ts';
+import { encodeValue } from '../../../web/lib/encoding/value-codec.ts';
 import { decodeValue } from '../../../web/data/values/decode-value.ts';
-import type { SharedFile } from '../../../web/kernel/protocol/jobs/job-manifest.ts';
-import type { Semantics } from '../../../web/kernel/protocol/sandbox/sandbox-types.ts';
+import type { SharedFile } from '../../../web/protocol/jobs/job-manifest.ts';
+import type { Semantics } from '../../../web/protocol/sandbox/sandbox-types.ts';
 import { bundleEngineScript } from '../../../web/dev/build/engines-plugin.ts';
 
 export interface TestEngineJob {

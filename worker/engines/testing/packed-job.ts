@@ -1,5 +1,5 @@
 // Packs test files as the SDK does, and records what an engine reads of them.
-import { concatBytes } from '../../../web/kernel/lib/bytes/bytes.ts';
+import { concatBytes } from '../../../web/lib/bytes/bytes.ts';
 import { encodeListing } from '../../../web/data/values/pack-listing.ts';
 import { PackedFiles } from '../../item/packed-files.ts';
 import type { EngineContext } from '../engine.ts';

@@ -4,8 +4,8 @@
 import { createHash } from 'node:crypto';
 import { createInterface } from 'node:readline';
 import { wheelsImportedBy } from '../../../e2e/harness/python-wheels.ts';
-import { encodeValue } from '../../../web/kernel/lib/encoding/value-codec.ts';
-import { isSpentInterpreter } from '../../../web/kernel/lib/jobs/interpreter-crash.ts';
+import { encodeValue } from '../../../web/lib/encoding/value-codec.ts';
+import { isSpentInterpreter } from '../../../web/protocol/jobs/interpreter-crash.ts';
 import { decodeForPython, decodeValue } from '../../../web/data/values/decode-value.ts';
 import { toJson } from '../../../web/data/values/write-json.ts';
 import { parseTypedJson, toTypedJson } from '../../../web/data/text/json/typed-json.ts';

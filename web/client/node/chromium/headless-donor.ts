@@ -2,11 +2,11 @@
 import { once } from 'node:events';
 import { setTimeout as delay } from 'node:timers/promises';
 import type { Page } from 'playwright-core';
-import { backoffMs } from '../../../kernel/lib/async/backoff.ts';
-import { replacedLinkMessage } from '../../../kernel/lib/identity/invite-link.ts';
-import { defaultLimits } from '../../../kernel/protocol/contracts/default-limits.ts';
-import { workerMiB } from '../../../kernel/protocol/contracts/resources.ts';
-import { usableCores, workersPerTabMax } from '../../../kernel/protocol/contracts/usable-cores.ts';
+import { backoffMs } from '../../../lib/async/backoff.ts';
+import { replacedLinkMessage } from '../../../lib/identity/invite-link.ts';
+import { defaultLimits } from '../../../protocol/contracts/default-limits.ts';
+import { workerMiB } from '../../../protocol/contracts/resources.ts';
+import { usableCores, workersPerTabMax } from '../../../protocol/contracts/usable-cores.ts';
 import { LullError, messageOf } from '../../sdk/errors.ts';
 import type { Limits } from '../../api/types.ts';
 import { siteLinkOf, type SiteAddress } from '../site.ts';

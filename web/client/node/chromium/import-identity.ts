@@ -2,7 +2,7 @@
 // Settings page.
 import { entropyToMnemonic } from '@scure/bip39';
 import { wordlist } from '@scure/bip39/wordlists/english.js';
-import { bytesOfHex } from '../../../kernel/lib/bytes/bytes.ts';
+import { bytesOfHex } from '../../../lib/bytes/bytes.ts';
 import type { Profile } from './profile.ts';
 
 export async function importIdentityIntoProfile(

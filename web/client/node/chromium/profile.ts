@@ -5,7 +5,7 @@ import { createRequire } from 'node:module';
 import { homedir, tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { Browser, BrowserContext, BrowserType, Page } from 'playwright-core';
-import { participantMark } from '../../../kernel/lib/identity/participant-mark.ts';
+import { participantMark } from '../../../lib/identity/participant-mark.ts';
 import { ensureBrowser } from './browser.mjs';
 import { launchSandboxed } from './launch-sandboxed.ts';
 import { isSnap, snapDataFolder } from './snap.mjs';

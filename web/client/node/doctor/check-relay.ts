@@ -11,14 +11,14 @@ import {
   type DirectorySocket,
 } from '../../../adapters/server/directory-client.ts';
 import { configureWebSockets, WebSocket } from '../shims/web-socket.ts';
-import { dormantNetworkOf } from '../../../kernel/protocol/signaling/tracker.ts';
+import { dormantNetworkOf } from '../../../protocol/signaling/tracker.ts';
 import { networkOf, type SiteAddress } from '../site.ts';
 import { messageOf } from '../../sdk/errors.ts';
 import { deferred } from '../../sdk/lib/deferred.ts';
 import { bytes as formatBytes } from '../../../data/text/format.ts';
-import { makePeerId } from '../../../kernel/lib/ids.ts';
-import type { Link } from '../../../kernel/platform.ts';
-import { relayMessageBytesMax } from '../../../kernel/protocol/signaling/relay.ts';
+import { makePeerId } from '../../../lib/ids.ts';
+import type { Link } from '../../../platform/ports.ts';
+import { relayMessageBytesMax } from '../../../protocol/signaling/relay.ts';
 import { failed, passed, warning, type Finding } from './finding.ts';
 import { responseMsMax, type SiteFacts } from './inspect-site.ts';
 

@@ -1,5 +1,5 @@
 // Checks that stores accept data: by what the site says of its own, and by the offers of all.
-import type { Offer } from '../../../kernel/protocol/donors/offer.ts';
+import type { Offer } from '../../../protocol/donors/offer.ts';
 import { storeRemedies, warningThreshold } from '../store/store-status.ts';
 import { failed, warning, type Finding } from './finding.ts';
 import type { SiteFacts } from './inspect-site.ts';

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import type { StoreAlert } from '../store/store-messages.ts';
-import { Scope } from '../../../kernel/runtime/scope.ts';
+import { Scope } from '../../../platform/runtime/scope.ts';
 import { VirtualClock } from '../../../kernel/testing/virtual-clock.ts';
 import { AlertPoster } from './alert-poster.ts';
 import type { PostFailure } from './post-text.ts';

@@ -1,9 +1,9 @@
 // Delivers a store's alerts to its operator. It runs in the command, so the address never reaches
 // the store's process, and a restart of that process loses no alert.
 import type { StoreAlert } from '../store/store-messages.ts';
-import { evictOldest } from '../../../kernel/lib/collections/evict-oldest.ts';
-import { retry } from '../../../kernel/runtime/retry.ts';
-import type { Scope } from '../../../kernel/runtime/scope.ts';
+import { evictOldest } from '../../../lib/collections/evict-oldest.ts';
+import { retry } from '../../../platform/runtime/retry.ts';
+import type { Scope } from '../../../platform/runtime/scope.ts';
 import { alertText } from './alert-text.ts';
 import type { PostFailure } from './post-text.ts';
 

@@ -3,7 +3,7 @@
 import type { StoreAlert } from '../store/store-messages.ts';
 import { headlineOf } from '../../api/job-alerts.ts';
 import { plural } from '../../../data/text/format.ts';
-import { plainLine } from '../../../kernel/lib/identity/invite-link.ts';
+import { plainLine } from '../../../lib/identity/invite-link.ts';
 
 const nameCharsMax = 80;
 const detailCharsMax = 300;

@@ -1,6 +1,6 @@
 // Serves the API from a peer in this process. Messages pass by reference, because Node cannot clone
 // a file that is on disk.
-import type { Bus } from '../../../kernel/service.ts';
+import type { Bus } from '../../../platform/service.ts';
 import { settleUsage } from '../../sdk/status/usage.ts';
 import { EmbedHost } from '../../embed/host.ts';
 import type { Port } from '../../sdk/remote/port-calls.ts';

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { browserRandom } from '../../../adapters/browser/browser-random.ts';
-import { unwrap } from '../../../kernel/lib/outcome.ts';
+import { unwrap } from '../../../lib/outcome.ts';
 import { storageContract } from '../../../kernel/testing/storage-contract.ts';
 import { vitestSuite } from '../../../kernel/testing/vitest-suite.ts';
 import { scratchStorage } from './scratch-storage.ts';

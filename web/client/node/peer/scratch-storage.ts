@@ -4,9 +4,9 @@ import { randomUUID } from 'node:crypto';
 import { closeSync, openSync, readSync, unlinkSync, writeSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { failure, success, type Outcome } from '../../../kernel/lib/outcome.ts';
-import { memoryStorage } from '../../../kernel/memory-storage.ts';
-import type { Random, Storage, Table, WriteOp } from '../../../kernel/platform.ts';
+import { failure, success, type Outcome } from '../../../lib/outcome.ts';
+import { memoryStorage } from '../../../platform/memory-storage.ts';
+import type { Random, Storage, Table, WriteOp } from '../../../platform/ports.ts';
 
 const blockBytes = 64 * 1024;
 /** The other tables have small records, for which a block would be a waste. */

@@ -3,12 +3,12 @@
 import { readdir, readFile, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { makePrivateFolder, writeFileAtomically } from '../../../../signaling/owned-files.ts';
-import { forEachConcurrently } from '../../../kernel/lib/async/for-each-concurrently.ts';
-import { decodeWire, encodeWire } from '../../../kernel/lib/encoding/wire-codec.ts';
-import { isHex64 } from '../../../kernel/lib/ids.ts';
-import { success } from '../../../kernel/lib/outcome.ts';
-import type { Storage, WriteOp } from '../../../kernel/platform.ts';
-import { statementKeyPrefix } from '../../../kernel/protocol/contracts/usage.ts';
+import { forEachConcurrently } from '../../../lib/async/for-each-concurrently.ts';
+import { decodeWire, encodeWire } from '../../../lib/encoding/wire-codec.ts';
+import { isHex64 } from '../../../lib/ids.ts';
+import { success } from '../../../lib/outcome.ts';
+import type { Storage, WriteOp } from '../../../platform/ports.ts';
+import { statementKeyPrefix } from '../../../protocol/contracts/usage.ts';
 import { callSemaphore } from '../../sdk/lib/call-semaphore.ts';
 
 const openFilesMax = 16;

@@ -1,8 +1,8 @@
 // Finds the running jobs that near their date. Only a job's submitter can extend it, and a store has
 // an identity of its own, so it reports them to its command.
-import { ledgerContract } from '../../../kernel/protocol/contracts/ledger.ts';
+import { ledgerContract } from '../../../protocol/contracts/ledger.ts';
 import type { KernelHost } from '../../sdk/host/kernel-host.ts';
-import { isRenewalDue } from '../../../kernel/protocol/jobs/job-life.ts';
+import { isRenewalDue } from '../../../protocol/jobs/job-life.ts';
 
 export interface DueJob {
   readonly id: string;

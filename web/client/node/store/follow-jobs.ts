@@ -1,7 +1,7 @@
 // Follows the jobs of a store node, whose ledger has those of every group.
-import { ledgerContract, type JobSummary } from '../../../kernel/protocol/contracts/ledger.ts';
-import type { Scope } from '../../../kernel/runtime/scope.ts';
-import type { Bus } from '../../../kernel/service.ts';
+import { ledgerContract, type JobSummary } from '../../../protocol/contracts/ledger.ts';
+import type { Scope } from '../../../platform/runtime/scope.ts';
+import type { Bus } from '../../../platform/service.ts';
 
 const repeatEveryMs = 5_000;
 

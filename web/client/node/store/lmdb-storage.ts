@@ -3,9 +3,9 @@
 import { randomBytes } from 'node:crypto';
 import { accessSync, constants, existsSync, statSync } from 'node:fs';
 import { makePrivateFolder } from '../../../../signaling/owned-files.ts';
-import { storeId, type StoreId } from '../../../kernel/lib/ids.ts';
-import { failure, success, type Outcome } from '../../../kernel/lib/outcome.ts';
-import type { Storage, Table, WriteOp } from '../../../kernel/platform.ts';
+import { storeId, type StoreId } from '../../../lib/ids.ts';
+import { failure, success, type Outcome } from '../../../lib/outcome.ts';
+import type { Storage, Table, WriteOp } from '../../../platform/ports.ts';
 import { lockFolder } from '../folder-lock.ts';
 import {
   findDamage,

@@ -3,14 +3,14 @@
 import { randomBytes } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { webDigest } from '../../../adapters/profile/web-crypto.ts';
-import { bytesOfHex } from '../../../kernel/lib/bytes/bytes.ts';
+import { bytesOfHex } from '../../../lib/bytes/bytes.ts';
 import {
   createRotatableKey,
   isRotatable,
   keyFingerprintOf,
   rotateKey,
   type KeyFingerprint,
-} from '../../../kernel/lib/identity/rotatable-key.ts';
+} from '../../../lib/identity/rotatable-key.ts';
 import { badInput } from '../../sdk/errors.ts';
 import { databaseFile, networkKeyFile, privateFolder } from './store-folder.ts';
 import { ensureStopped } from './store-process.ts';

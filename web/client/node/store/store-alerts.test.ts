@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { Scope } from '../../../kernel/runtime/scope.ts';
+import { Scope } from '../../../platform/runtime/scope.ts';
 import { TestNetwork, tripleIn, type Tab } from '../../sdk/testing/test-network.ts';
 import { watchAlerts } from './store-alerts.ts';
 import type { ReportedOwners } from './store-messages.ts';

@@ -1,7 +1,7 @@
 // Finds the ends and stalls that a store node's operator has asked to hear of.
-import type { JobSummary } from '../../../kernel/protocol/contracts/ledger.ts';
-import type { Scope } from '../../../kernel/runtime/scope.ts';
-import type { Bus } from '../../../kernel/service.ts';
+import type { JobSummary } from '../../../protocol/contracts/ledger.ts';
+import type { Scope } from '../../../platform/runtime/scope.ts';
+import type { Bus } from '../../../platform/service.ts';
 import type { Lull } from '../../api/types.ts';
 import { describeAlert, JobAlerts } from '../../api/job-alerts.ts';
 import { followJobs } from './follow-jobs.ts';

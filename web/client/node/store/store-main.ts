@@ -1,6 +1,6 @@
 // The entry point of a store process: see store-process.ts.
 import { once } from 'node:events';
-import { replacedLinkMessage } from '../../../kernel/lib/identity/invite-link.ts';
+import { replacedLinkMessage } from '../../../lib/identity/invite-link.ts';
 import { badInput, LullError, messageOf } from '../../sdk/errors.ts';
 import type { ServeTask, StoreEvent, StoreFailure, StoreTask } from './store-messages.ts';
 import { StoreError } from './store-status.ts';

@@ -2,16 +2,16 @@
 // if a native binary does not load.
 import { randomBytes } from 'node:crypto';
 import { webDigest } from '../../../adapters/profile/web-crypto.ts';
-import { bytesOfHex } from '../../../kernel/lib/bytes/bytes.ts';
-import { publicNetwork } from '../../../kernel/lib/identity/network-key-derivation.ts';
-import { networkNameOf } from '../../../kernel/lib/identity/rotatable-key.ts';
-import type { OutdatedCause } from '../../../kernel/lib/jobs/activity.ts';
-import { unwrap } from '../../../kernel/lib/outcome.ts';
-import { manifestsMax } from '../../../kernel/limits.ts';
-import { blocksContract } from '../../../kernel/protocol/contracts/blocks.ts';
-import { namesContract } from '../../../kernel/protocol/contracts/names.ts';
-import { resourcesContract } from '../../../kernel/protocol/contracts/resources.ts';
-import { Scope } from '../../../kernel/runtime/scope.ts';
+import { bytesOfHex } from '../../../lib/bytes/bytes.ts';
+import { publicNetwork } from '../../../lib/identity/network-key-derivation.ts';
+import { networkNameOf } from '../../../lib/identity/rotatable-key.ts';
+import type { OutdatedCause } from '../../../protocol/jobs/activity.ts';
+import { unwrap } from '../../../lib/outcome.ts';
+import { manifestsMax } from '../../../protocol/limits.ts';
+import { blocksContract } from '../../../protocol/contracts/blocks.ts';
+import { namesContract } from '../../../protocol/contracts/names.ts';
+import { resourcesContract } from '../../../protocol/contracts/resources.ts';
+import { Scope } from '../../../platform/runtime/scope.ts';
 import { badInput } from '../../sdk/errors.ts';
 import type { OpenedSite } from '../open-site.ts';
 import { startPeer, type Peer } from '../peer/peer.ts';

@@ -2,13 +2,13 @@
 // crash.
 import { expect, test } from 'vitest';
 import { soakTest } from '../../../../e2e/harness/soak-test.ts';
-import type { PeerId } from '../../../kernel/lib/ids.ts';
-import { failure, unwrap } from '../../../kernel/lib/outcome.ts';
-import type { Storage } from '../../../kernel/platform.ts';
-import { appsContract } from '../../../kernel/protocol/contracts/apps.ts';
-import { blocksContract } from '../../../kernel/protocol/contracts/blocks.ts';
-import { membershipContract } from '../../../kernel/protocol/contracts/membership.ts';
-import { resourcesContract } from '../../../kernel/protocol/contracts/resources.ts';
+import type { PeerId } from '../../../lib/ids.ts';
+import { failure, unwrap } from '../../../lib/outcome.ts';
+import type { Storage } from '../../../platform/ports.ts';
+import { appsContract } from '../../../protocol/contracts/apps.ts';
+import { blocksContract } from '../../../protocol/contracts/blocks.ts';
+import { membershipContract } from '../../../protocol/contracts/membership.ts';
+import { resourcesContract } from '../../../protocol/contracts/resources.ts';
 import { hostTestApp, upTo } from '../testing/hosted-app.ts';
 import { impostor } from '../testing/impostor.ts';
 

@@ -1,6 +1,6 @@
 // How long apps stay: full kernels on a virtual clock.
 import { expect, test, vi } from 'vitest';
-import { unwrap } from '../../../kernel/lib/outcome.ts';
+import { unwrap } from '../../../lib/outcome.ts';
 import { hostTestApp, upTo } from '../testing/hosted-app.ts';
 
 type World = Awaited<ReturnType<typeof hostTestApp>>;

@@ -1,14 +1,14 @@
 // A keeper that signs in the name of a caller or the owner.
 import { expect, test } from 'vitest';
-import { unwrap } from '../../../kernel/lib/outcome.ts';
+import { unwrap } from '../../../lib/outcome.ts';
 import {
   appStatement,
   callsStatement,
   historyStatement,
   revisionStatement,
   type Calls,
-} from '../../../kernel/protocol/app-schemas.ts';
-import { appsContract } from '../../../kernel/protocol/contracts/apps.ts';
+} from '../../../protocol/app-schemas.ts';
+import { appsContract } from '../../../protocol/contracts/apps.ts';
 import { testSigner } from '../../../kernel/testing/test-crypto.ts';
 import { hostTestApp } from '../testing/hosted-app.ts';
 

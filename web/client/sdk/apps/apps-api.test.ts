@@ -1,10 +1,10 @@
 // Apps through the public API, on full kernels with a virtual clock.
 import { expect, test } from 'vitest';
-import { abuseContract } from '../../../kernel/protocol/contracts/abuse.ts';
-import { appsContract } from '../../../kernel/protocol/contracts/apps.ts';
-import { groupsContract } from '../../../kernel/protocol/contracts/groups.ts';
-import { resourcesContract } from '../../../kernel/protocol/contracts/resources.ts';
-import { unwrap } from '../../../kernel/lib/outcome.ts';
+import { abuseContract } from '../../../protocol/contracts/abuse.ts';
+import { appsContract } from '../../../protocol/contracts/apps.ts';
+import { groupsContract } from '../../../protocol/contracts/groups.ts';
+import { resourcesContract } from '../../../protocol/contracts/resources.ts';
+import { unwrap } from '../../../lib/outcome.ts';
 import { FakeOperatorClient, signedAccess } from '../../../kernel/testing/fake-operator.ts';
 import { TestGroup } from '../../../kernel/testing/test-group.ts';
 import type { App } from '../../api/app-types.ts';

@@ -1,28 +1,18 @@
 // Implements the apps part of the public API: hosting, calling and managing apps.
-import { bytesOfHex, hexOf } from '../../../kernel/lib/bytes/bytes.ts';
-import {
-  identityId,
-  isHex64,
-  isPeerId,
-  type IdentityId,
-  type PeerId,
-} from '../../../kernel/lib/ids.ts';
-import { encodeWithFiles } from '../../../kernel/lib/encoding/value-codec.ts';
+import { bytesOfHex, hexOf } from '../../../lib/bytes/bytes.ts';
+import { identityId, isHex64, isPeerId, type IdentityId, type PeerId } from '../../../lib/ids.ts';
+import { encodeWithFiles } from '../../../lib/encoding/value-codec.ts';
 import { decodeValue } from '../../../data/values/decode-value.ts';
-import { callTimeoutMsMax } from '../../../kernel/limits.ts';
-import type { Signer } from '../../../kernel/platform.ts';
+import { callTimeoutMsMax } from '../../../protocol/limits.ts';
+import type { Signer } from '../../../platform/ports.ts';
 import {
   callBytesMax,
   callerNameCharsMax,
   passStatement,
   type Pass,
-} from '../../../kernel/protocol/app-schemas.ts';
-import {
-  appsContract,
-  type AppChange,
-  type AppView,
-} from '../../../kernel/protocol/contracts/apps.ts';
-import type { Bus } from '../../../kernel/service.ts';
+} from '../../../protocol/app-schemas.ts';
+import { appsContract, type AppChange, type AppView } from '../../../protocol/contracts/apps.ts';
+import type { Bus } from '../../../platform/service.ts';
 import {
   appLayers,
   createAppManifest,
@@ -36,13 +26,13 @@ import type { App, AppInfo, Apps, AppSource, HostOptions } from '../../api/app-t
 import { badInput, cannotSend, LullError, valueOf } from '../errors.ts';
 import { appFindings } from '../status/anomaly-findings.ts';
 import type { KernelHost } from '../host/kernel-host.ts';
-import { usageContract } from '../../../kernel/protocol/contracts/usage.ts';
+import { usageContract } from '../../../protocol/contracts/usage.ts';
 import type { Preflight } from '../functions/preflight.ts';
 import { checkAppTarget } from './check-app-target.ts';
 import { upgradeOptions } from '../../api/app-spec.ts';
 import { decodeArgs } from '../lib/decode-args.ts';
 import { snapshot } from '../lib/snapshot.ts';
-import type { Operation, ReplyOf, RequestOf } from '../../../kernel/protocol/contract.ts';
+import type { Operation, ReplyOf, RequestOf } from '../../../protocol/contract.ts';
 
 /** Longer than the service's own timeout, whose error names the cause. */
 const longTimeout = { timeoutMs: callTimeoutMsMax };

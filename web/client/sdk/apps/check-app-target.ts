@@ -1,4 +1,4 @@
-import { isHex64 } from '../../../kernel/lib/ids.ts';
+import { isHex64 } from '../../../lib/ids.ts';
 import { checkOptions } from '../argument-checks.ts';
 import { badInput } from '../errors.ts';
 import { optionNames, refuseUnknown } from '../option-names.ts';

@@ -1,16 +1,16 @@
 // Validates an app's options, stores its code and files, and builds its manifest. Throws LullError.
 import { appSettings, hostOptions, restartOptions } from '../../api/app-spec.ts';
 import { optionsError } from '../../api/option.ts';
-import { hexOf } from '../../../kernel/lib/bytes/bytes.ts';
+import { hexOf } from '../../../lib/bytes/bytes.ts';
 import { localSettings } from '../../../data/values/local-settings.ts';
 import { parseCommandLine } from '../../../data/values/wasi/command-line-parser.ts';
-import { encodeValue } from '../../../kernel/lib/encoding/value-codec.ts';
-import { modulePathsOf } from '../../../kernel/lib/jobs/syscall-layer-types.ts';
+import { encodeValue } from '../../../lib/encoding/value-codec.ts';
+import { modulePathsOf } from '../../../protocol/jobs/syscall-layer-types.ts';
 import {
   appArgsBytesMax,
   type AppExpiry,
   type AppManifest,
-} from '../../../kernel/protocol/app-schemas.ts';
+} from '../../../protocol/app-schemas.ts';
 import { linkedAppCode } from './serialize-app-code.ts';
 import type {
   AppSettings,

@@ -1,5 +1,5 @@
 // A module on disk as a job's code. Only Node can read and bundle one.
-import { jobNameCharsMax } from '../../../kernel/limits.ts';
+import { jobNameCharsMax } from '../../../protocol/limits.ts';
 import type { JobSpec, ModuleOptions } from '../../api/types.ts';
 import { badInput } from '../errors.ts';
 

@@ -1,7 +1,7 @@
 // Checks functions before they are sent. It runs on the caller's side, where the user sees the
 // console.
 import { isSourceChecked } from '../../api/checked-source.ts';
-import { codeBytesMax } from '../../../kernel/limits.ts';
+import { codeBytesMax } from '../../../protocol/limits.ts';
 import { withTaskAt } from '../../../data/text/code/task-passing.ts';
 import { badInput, LullError } from '../errors.ts';
 import type { FunctionRole } from '../../api/check-module.ts';

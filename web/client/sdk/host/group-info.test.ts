@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
-import type { GroupsView } from '../../../kernel/protocol/contracts/groups.ts';
-import type { GroupView } from '../../../kernel/protocol/contracts/membership.ts';
+import type { GroupsView } from '../../../protocol/contracts/groups.ts';
+import type { GroupView } from '../../../protocol/contracts/membership.ts';
 import { groupInfos } from './group-info.ts';
 
 const hex = (digit: string) => digit.repeat(64);

@@ -1,7 +1,7 @@
 // Builds the result of lull.groups(): this page's group, and the neighbours that it has bridges to.
-import { groupNameOf, nameOf } from '../../../kernel/lib/identity/generated-names.ts';
-import type { GroupsView, Neighbour } from '../../../kernel/protocol/contracts/groups.ts';
-import type { GroupView } from '../../../kernel/protocol/contracts/membership.ts';
+import { groupNameOf, nameOf } from '../../../lib/identity/generated-names.ts';
+import type { GroupsView, Neighbour } from '../../../protocol/contracts/groups.ts';
+import type { GroupView } from '../../../protocol/contracts/membership.ts';
 import type { GroupInfo } from '../../api/types.ts';
 
 /**

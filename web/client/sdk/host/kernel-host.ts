@@ -1,9 +1,9 @@
 // What the SDK needs from its environment, in a page, an embedded frame or Node.
-import type { OutdatedCause } from '../../../kernel/lib/jobs/activity.ts';
-import type { IdentityId } from '../../../kernel/lib/ids.ts';
-import type { Cancel, Clock, Random, Signer } from '../../../kernel/platform.ts';
-import type { Billing } from '../../../kernel/protocol/operator/price-schema.ts';
-import type { Bus } from '../../../kernel/service.ts';
+import type { OutdatedCause } from '../../../protocol/jobs/activity.ts';
+import type { IdentityId } from '../../../lib/ids.ts';
+import type { Cancel, Clock, Random, Signer } from '../../../platform/ports.ts';
+import type { Billing } from '../../../protocol/operator/price-schema.ts';
+import type { Bus } from '../../../platform/service.ts';
 import type { InputCodec } from '../inputs/upload-inputs.ts';
 import type { ProgramRewriter } from '../runtimes/make-programs-stoppable.ts';
 

@@ -1,17 +1,14 @@
 // Caches what the kernel publishes about this tab and its group, and tracks kernel restarts.
-import { executorContract, type Running } from '../../../kernel/protocol/contracts/executor.ts';
-import { groupsContract, type GroupsView } from '../../../kernel/protocol/contracts/groups.ts';
+import { executorContract, type Running } from '../../../protocol/contracts/executor.ts';
+import { groupsContract, type GroupsView } from '../../../protocol/contracts/groups.ts';
 import {
   membershipContract,
   type GroupView,
   type Member,
-} from '../../../kernel/protocol/contracts/membership.ts';
-import {
-  resourcesContract,
-  type ResourceState,
-} from '../../../kernel/protocol/contracts/resources.ts';
-import { schedulerContract } from '../../../kernel/protocol/contracts/scheduler.ts';
-import type { Bus } from '../../../kernel/service.ts';
+} from '../../../protocol/contracts/membership.ts';
+import { resourcesContract, type ResourceState } from '../../../protocol/contracts/resources.ts';
+import { schedulerContract } from '../../../protocol/contracts/scheduler.ts';
+import type { Bus } from '../../../platform/service.ts';
 import { LullError } from '../errors.ts';
 import { groupConstraintsOf } from '../status/job-status.ts';
 import type { Metrics } from '../../api/types.ts';

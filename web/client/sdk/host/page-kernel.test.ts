@@ -1,9 +1,9 @@
 import { describe, expect, it, vi } from 'vitest';
-import { failure, success } from '../../../kernel/lib/outcome.ts';
+import { failure, success } from '../../../lib/outcome.ts';
 import type { Kernel } from '../../../kernel/kernel.ts';
 import { seededRandom } from '../../../kernel/testing/seeded-random.ts';
 import { VirtualClock } from '../../../kernel/testing/virtual-clock.ts';
-import { blocksContract } from '../../../kernel/protocol/contracts/blocks.ts';
+import { blocksContract } from '../../../protocol/contracts/blocks.ts';
 import { deferred } from '../lib/deferred.ts';
 import { PageKernel } from './page-kernel.ts';
 import { testBus } from '../testing/test-bus.ts';

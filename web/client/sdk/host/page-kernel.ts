@@ -6,12 +6,12 @@
 // page restored by the back button. Requests wait for the new kernel, and unanswered ones are
 // resent.
 import type { Kernel } from '../../../kernel/kernel.ts';
-import type { OutdatedCause } from '../../../kernel/lib/jobs/activity.ts';
-import { failure, success, type Fault, type Outcome } from '../../../kernel/lib/outcome.ts';
-import type { Cancel, Clock, Random } from '../../../kernel/platform.ts';
-import { dormancyContract } from '../../../kernel/protocol/contracts/dormancy.ts';
-import { membershipContract } from '../../../kernel/protocol/contracts/membership.ts';
-import type { Bus } from '../../../kernel/service.ts';
+import type { OutdatedCause } from '../../../protocol/jobs/activity.ts';
+import { failure, success, type Fault, type Outcome } from '../../../lib/outcome.ts';
+import type { Cancel, Clock, Random } from '../../../platform/ports.ts';
+import { dormancyContract } from '../../../protocol/contracts/dormancy.ts';
+import { membershipContract } from '../../../protocol/contracts/membership.ts';
+import type { Bus } from '../../../platform/service.ts';
 import { deferred } from '../lib/deferred.ts';
 import { LullError, messageOf } from '../errors.ts';
 import type { InputCodec } from '../inputs/upload-inputs.ts';
@@ -19,7 +19,7 @@ import { followRemoteGroupJobs } from './remote-group-jobs.ts';
 import { restartableBus } from './restartable-bus.ts';
 import { preceded } from './taking-part.ts';
 import { wakingBus } from './waking-bus.ts';
-import type { Operation } from '../../../kernel/protocol/contract.ts';
+import type { Operation } from '../../../protocol/contract.ts';
 import type { KernelHost } from './kernel-host.ts';
 
 /** How long to wait for a group before the page counts as alone. It still joins one later. */

@@ -1,10 +1,10 @@
 // Finds this identity's jobs in remote groups. A user who returns days later, or from another
 // machine, may be placed in a different group. The ledger looks the jobs up through the tracker and
 // keeps them in sync with their home groups.
-import type { Cancel, Clock } from '../../../kernel/platform.ts';
-import { groupsContract } from '../../../kernel/protocol/contracts/groups.ts';
-import { ledgerContract } from '../../../kernel/protocol/contracts/ledger.ts';
-import type { Bus } from '../../../kernel/service.ts';
+import type { Cancel, Clock } from '../../../platform/ports.ts';
+import { groupsContract } from '../../../protocol/contracts/groups.ts';
+import { ledgerContract } from '../../../protocol/contracts/ledger.ts';
+import type { Bus } from '../../../platform/service.ts';
 
 /** The search repeats, because another browser may have submitted a job since. */
 const searchEveryMs = 120_000;

@@ -1,8 +1,8 @@
 // A bus that survives kernel restarts. Requests made during a restart wait for the next kernel, and
 // requests that the old kernel left unanswered are sent again.
-import type { Outcome } from '../../../kernel/lib/outcome.ts';
-import type { Cancel } from '../../../kernel/platform.ts';
-import type { Bus } from '../../../kernel/service.ts';
+import type { Outcome } from '../../../lib/outcome.ts';
+import type { Cancel } from '../../../platform/ports.ts';
+import type { Bus } from '../../../platform/service.ts';
 
 export interface KernelSource {
   /** The bus of the latest kernel, even if that has stopped. */

@@ -1,11 +1,11 @@
 // Tells the requests with which a user takes part in a network from those that only watch it. A
 // page makes the latter by itself, so a link to a job must not count as a choice.
-import { appsContract } from '../../../kernel/protocol/contracts/apps.ts';
-import { blocksContract } from '../../../kernel/protocol/contracts/blocks.ts';
-import { kernelContract } from '../../../kernel/protocol/contracts/kernel.ts';
-import { ledgerContract } from '../../../kernel/protocol/contracts/ledger.ts';
-import type { Operation } from '../../../kernel/protocol/contract.ts';
-import type { Bus } from '../../../kernel/service.ts';
+import { appsContract } from '../../../protocol/contracts/apps.ts';
+import { blocksContract } from '../../../protocol/contracts/blocks.ts';
+import { kernelContract } from '../../../protocol/contracts/kernel.ts';
+import { ledgerContract } from '../../../protocol/contracts/ledger.ts';
+import type { Operation } from '../../../protocol/contract.ts';
+import type { Bus } from '../../../platform/service.ts';
 
 const contributions = new Set<Operation>([
   blocksContract.putObject,

@@ -1,19 +1,16 @@
 // Hides dormancy from the API and the pages. A request brings this tab online and keeps it there,
 // and wakes the other tabs that it depends on.
-import { evictOldest } from '../../../kernel/lib/collections/evict-oldest.ts';
-import type { Clock } from '../../../kernel/platform.ts';
-import { dormancyContract, leaseMs, workKey } from '../../../kernel/protocol/contracts/dormancy.ts';
-import {
-  membershipContract,
-  storesForOthers,
-} from '../../../kernel/protocol/contracts/membership.ts';
-import { Timer } from '../../../kernel/runtime/timer.ts';
-import { appsContract } from '../../../kernel/protocol/contracts/apps.ts';
-import { blocksContract } from '../../../kernel/protocol/contracts/blocks.ts';
-import { ledgerContract } from '../../../kernel/protocol/contracts/ledger.ts';
-import type { Operation } from '../../../kernel/protocol/contract.ts';
-import { rosterContract } from '../../../kernel/protocol/contracts/roster.ts';
-import type { Bus } from '../../../kernel/service.ts';
+import { evictOldest } from '../../../lib/collections/evict-oldest.ts';
+import type { Clock } from '../../../platform/ports.ts';
+import { dormancyContract, leaseMs, workKey } from '../../../protocol/contracts/dormancy.ts';
+import { membershipContract, storesForOthers } from '../../../protocol/contracts/membership.ts';
+import { Timer } from '../../../platform/runtime/timer.ts';
+import { appsContract } from '../../../protocol/contracts/apps.ts';
+import { blocksContract } from '../../../protocol/contracts/blocks.ts';
+import { ledgerContract } from '../../../protocol/contracts/ledger.ts';
+import type { Operation } from '../../../protocol/contract.ts';
+import { rosterContract } from '../../../protocol/contracts/roster.ts';
+import type { Bus } from '../../../platform/service.ts';
 
 const renewEveryMs = leaseMs.request / 3;
 const wakeOptions = { timeoutMs: 15_000 };

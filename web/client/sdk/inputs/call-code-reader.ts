@@ -1,8 +1,8 @@
 // Collects the code that reaches a pool's job with its calls, for people who review it.
 import { codeOfCall } from '../../../data/values/python/call-code.ts';
-import { subtract } from '../../../kernel/lib/collections/range-list.ts';
-import type { JobSummary } from '../../../kernel/protocol/contracts/ledger.ts';
-import type { Bus } from '../../../kernel/service.ts';
+import { subtract } from '../../../lib/collections/range-list.ts';
+import type { JobSummary } from '../../../protocol/contracts/ledger.ts';
+import type { Bus } from '../../../platform/service.ts';
 import { batchesOf, joinerOf, storedItems } from './stored-inputs.ts';
 
 export interface CallCode {

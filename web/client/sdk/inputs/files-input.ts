@@ -1,6 +1,6 @@
 // Validates a `{ files }` input, in which each file is one item.
-import { isFile } from '../../../kernel/lib/encoding/file-values.ts';
-import { describeOversize } from '../../../kernel/lib/jobs/item-size.ts';
+import { isFile } from '../../../lib/encoding/file-values.ts';
+import { describeOversize } from '../../../protocol/jobs/item-size.ts';
 import { badInput, LullError } from '../errors.ts';
 import type { Inputs } from '../../api/types.ts';
 

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { appendsPerJobMax, jobLifeMsDefault } from '../../../kernel/limits.ts';
+import { appendsPerJobMax, jobLifeMsDefault } from '../../../protocol/limits.ts';
 import { VirtualClock } from '../../../kernel/testing/virtual-clock.ts';
 import type { ItemStream } from '../../api/types.ts';
 import { noProgress } from '../jobs/job-snapshot.ts';

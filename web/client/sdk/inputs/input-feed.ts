@@ -1,10 +1,10 @@
 // Feeds an open job from a generator, which it reads only a little ahead of the donors, and of the
 // loops that take the results.
-import { estimateBytes } from '../../../kernel/lib/encoding/estimate-bytes.ts';
-import { unsendable } from '../../../kernel/lib/encoding/inspect-value.ts';
-import { hasEnded } from '../../../kernel/lib/jobs/terminal-states.ts';
-import { appendsPerJobMax } from '../../../kernel/limits.ts';
-import type { Clock } from '../../../kernel/platform.ts';
+import { estimateBytes } from '../../../lib/encoding/estimate-bytes.ts';
+import { unsendable } from '../../../lib/encoding/inspect-value.ts';
+import { hasEnded } from '../../../protocol/jobs/terminal-states.ts';
+import { appendsPerJobMax } from '../../../protocol/limits.ts';
+import type { Clock } from '../../../platform/ports.ts';
 import type { ItemStream, Job, Result } from '../../api/types.ts';
 import { badInput, LullError, messageOf } from '../errors.ts';
 import { deferred } from '../lib/deferred.ts';

@@ -1,7 +1,7 @@
 // Lists and validates a job's shared files, programs and packages before any is stored.
-import { isSharedPath, sharedPathCharsMax } from '../../../kernel/lib/jobs/validate-shared-path.ts';
-import { sharedFilesMax } from '../../../kernel/limits.ts';
-import type { SharedFile } from '../../../kernel/protocol/jobs/job-manifest.ts';
+import { isSharedPath, sharedPathCharsMax } from '../../../protocol/jobs/validate-shared-path.ts';
+import { sharedFilesMax } from '../../../protocol/limits.ts';
+import type { SharedFile } from '../../../protocol/jobs/job-manifest.ts';
 import { badInput, LullError } from '../errors.ts';
 import type { JobSpec, ObjectRef, SharedData } from '../../api/types.ts';
 

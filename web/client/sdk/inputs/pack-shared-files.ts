@@ -1,7 +1,7 @@
 // Decides which objects hold a job's shared files. A manifest names few objects and a store holds
 // few, so a large folder is concatenated into packs, with one listing (values/pack-listing.ts).
-import { packBlockBytes, segmentBytes, sharedObjectsMax } from '../../../kernel/limits.ts';
-import type { SharedFile } from '../../../kernel/protocol/jobs/job-manifest.ts';
+import { packBlockBytes, segmentBytes, sharedObjectsMax } from '../../../protocol/limits.ts';
+import type { SharedFile } from '../../../protocol/jobs/job-manifest.ts';
 import { encodeListing, foldersOf, listingBytesMax } from '../../../data/values/pack-listing.ts';
 import { badInput, LullError } from '../errors.ts';
 import { concatenatedSegments, sizeOf, type Content } from '../storage/concatenated-segments.ts';

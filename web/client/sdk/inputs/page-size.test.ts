@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { objectSegmentsMax } from '../../../kernel/limits.ts';
+import { objectSegmentsMax } from '../../../protocol/limits.ts';
 import { nextPageBytes } from './page-size.ts';
 
 /** `runs`: so many items of so many bytes each. */

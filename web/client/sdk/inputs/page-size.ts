@@ -1,6 +1,6 @@
 // Sizes the pages of a job's input. A donor fetches whole pages, so they are as small as an
 // object's number of segments allows.
-import { objectSegmentsMax, segmentBytes, segmentBytesMax } from '../../../kernel/limits.ts';
+import { objectSegmentsMax, segmentBytes, segmentBytesMax } from '../../../protocol/limits.ts';
 
 /** For smaller pages, messages and hashes would cost more than they save. */
 const pageBytesMin = 128 * 1024;

@@ -1,9 +1,9 @@
 // Reads the input values of items, for job.inputs() and for failure reports.
 import { decodeItem } from '../../../data/values/table-row-codec.ts';
-import type { JobId } from '../../../kernel/lib/ids.ts';
-import type { InputBatch, JobManifest } from '../../../kernel/protocol/jobs/job-manifest.ts';
-import type { Range } from '../../../kernel/protocol/schemas.ts';
-import type { Bus } from '../../../kernel/service.ts';
+import type { JobId } from '../../../lib/ids.ts';
+import type { InputBatch, JobManifest } from '../../../protocol/jobs/job-manifest.ts';
+import type { Range } from '../../../protocol/schemas.ts';
+import type { Bus } from '../../../platform/service.ts';
 import { unknownInput } from '../../../data/text/csv/missing-result.ts';
 import { batchesOf, joinerOf, storedItems, type StoredItem } from './stored-inputs.ts';
 

@@ -1,13 +1,13 @@
 // Stores a job's shared files (data, programs and Python packages), and describes them for runs in
 // this tab's sandbox.
 import { descriptorOf } from '../../api/runtimes.ts';
-import { forEachConcurrently } from '../../../kernel/lib/async/for-each-concurrently.ts';
-import type { OwnProgram } from '../../../kernel/protocol/contracts/executor.ts';
+import { forEachConcurrently } from '../../../lib/async/for-each-concurrently.ts';
+import type { OwnProgram } from '../../../protocol/contracts/executor.ts';
 import {
   sharedFilesOf,
   type JobManifest,
   type SharedFile,
-} from '../../../kernel/protocol/jobs/job-manifest.ts';
+} from '../../../protocol/jobs/job-manifest.ts';
 import { LullError } from '../errors.ts';
 import { adoptObject, type Adopter } from '../storage/adopt-object.ts';
 import { putSegments } from '../storage/put-get-objects.ts';

@@ -1,23 +1,19 @@
 // Reads the items of a job's input as they are stored, with the code that donors use.
-import { ledgerContract } from '../../../kernel/protocol/contracts/ledger.ts';
+import { ledgerContract } from '../../../protocol/contracts/ledger.ts';
 import {
   batchSpans,
   readCarrier,
   type ItemJoiner,
   type SegmentReader,
-} from '../../../kernel/formats/input-spans.ts';
-import { slicePacked } from '../../../kernel/lib/bytes/packed-list.ts';
-import { evictOldest } from '../../../kernel/lib/collections/evict-oldest.ts';
-import type { JobId, ObjectId } from '../../../kernel/lib/ids.ts';
-import { joinPieces, type PieceSource } from '../../../kernel/lib/jobs/item-pieces.ts';
-import { itemBytesMaxOf } from '../../../kernel/lib/jobs/item-size.ts';
-import type {
-  InputBatch,
-  JobInput,
-  JobManifest,
-} from '../../../kernel/protocol/jobs/job-manifest.ts';
-import type { Range } from '../../../kernel/protocol/schemas.ts';
-import type { Bus } from '../../../kernel/service.ts';
+} from '../../../protocol/formats/input-spans.ts';
+import { slicePacked } from '../../../lib/bytes/packed-list.ts';
+import { evictOldest } from '../../../lib/collections/evict-oldest.ts';
+import type { JobId, ObjectId } from '../../../lib/ids.ts';
+import { joinPieces, type PieceSource } from '../../../protocol/jobs/item-pieces.ts';
+import { itemBytesMaxOf } from '../../../protocol/jobs/item-size.ts';
+import type { InputBatch, JobInput, JobManifest } from '../../../protocol/jobs/job-manifest.ts';
+import type { Range } from '../../../protocol/schemas.ts';
+import type { Bus } from '../../../platform/service.ts';
 import { valueOf } from '../errors.ts';
 import { fetchObjectManifest, fetchSegment } from '../storage/put-get-objects.ts';
 

@@ -1,7 +1,7 @@
 // Validates a `{ table }` input and reads its contents, fetching them if the table is a stored
 // object.
 import * as v from 'valibot';
-import { isFile } from '../../../kernel/lib/encoding/file-values.ts';
+import { isFile } from '../../../lib/encoding/file-values.ts';
 import { tableOptionsEntries } from '../../../data/text/table/options-schema.ts';
 import type { TableOptions } from '../../../data/text/table/options.ts';
 import { tablePartOf } from '../../../data/text/table/size-limit.ts';

@@ -1,5 +1,5 @@
 // Names the item or argument that cannot be sent, and explains why.
-import { unsendable } from '../../../kernel/lib/encoding/inspect-value.ts';
+import { unsendable } from '../../../lib/encoding/inspect-value.ts';
 import { badInput } from '../errors.ts';
 
 /**

@@ -1,18 +1,18 @@
 // Uploads each kind of input, and reads it back item by item.
 import { describe, expect, it } from 'vitest';
-import { objectId } from '../../../kernel/lib/ids.ts';
+import { objectId } from '../../../lib/ids.ts';
 import { packTable } from '../../../../worker/codec/pack-table-pages.ts';
 import { countLines } from '../../../../worker/codec/count-lines.ts';
-import { pack } from '../../../kernel/lib/bytes/packed-list.ts';
-import { encodeValue } from '../../../kernel/lib/encoding/value-codec.ts';
-import { segmentBytes } from '../../../kernel/limits.ts';
-import { WithBuffers } from '../../../kernel/service.ts';
+import { pack } from '../../../lib/bytes/packed-list.ts';
+import { encodeValue } from '../../../lib/encoding/value-codec.ts';
+import { segmentBytes } from '../../../protocol/limits.ts';
+import { WithBuffers } from '../../../platform/service.ts';
 import { hexNumber, manifestOf, someJob } from '../../../kernel/testing/fake-jobs.ts';
 import { uploadInputs, type InputCodec } from './upload-inputs.ts';
 import { readItemInput } from './read-item-input.ts';
 import { putSegments, type PutSource } from '../storage/put-get-objects.ts';
 import { testBus } from '../testing/test-bus.ts';
-import { blocksContract } from '../../../kernel/protocol/contracts/blocks.ts';
+import { blocksContract } from '../../../protocol/contracts/blocks.ts';
 import type { Inputs, ObjectRef } from '../../api/types.ts';
 
 /** At most three values a page. */

@@ -1,29 +1,29 @@
 // Uploads a job's inputs and returns the manifest's `input`. Values are packed into pages; stored
 // objects are used as they are.
 import { invalidInputsMessage } from '../../api/data.ts';
-import { itemsType } from '../../../kernel/protocol/objects/object-manifest.ts';
-import { segmentCountOf, segmentsOfPage } from '../../../kernel/lib/jobs/input-pages.ts';
+import { itemsType } from '../../../protocol/objects/object-manifest.ts';
+import { segmentCountOf, segmentsOfPage } from '../../../protocol/jobs/input-pages.ts';
 import {
   describeOversize,
   itemBytesMaxOf,
   type JobMemory,
-} from '../../../kernel/lib/jobs/item-size.ts';
-import { pack } from '../../../kernel/lib/bytes/packed-list.ts';
-import type { Bus } from '../../../kernel/service.ts';
-import type { ObjectId } from '../../../kernel/lib/ids.ts';
+} from '../../../protocol/jobs/item-size.ts';
+import { pack } from '../../../lib/bytes/packed-list.ts';
+import type { Bus } from '../../../platform/service.ts';
+import type { ObjectId } from '../../../lib/ids.ts';
 import {
   initialLineScan,
   type LineCount,
   type LineScanState,
-} from '../../../kernel/lib/encoding/line-count.ts';
+} from '../../../lib/encoding/line-count.ts';
 import {
   jobItemsMax,
   objectSegmentsMax,
   segmentBytesMax,
   tableColumnCharsMax,
   tableColumnsMax,
-} from '../../../kernel/limits.ts';
-import type { JobInput, Rerun } from '../../../kernel/protocol/jobs/job-manifest.ts';
+} from '../../../protocol/limits.ts';
+import type { JobInput, Rerun } from '../../../protocol/jobs/job-manifest.ts';
 import { LineReader, NotTextError } from '../../../data/text/split-lines.ts';
 import type { TableOptions } from '../../../data/text/table/options.ts';
 import { tableBytesMax, tableSizeError } from '../../../data/text/table/size-limit.ts';
@@ -58,7 +58,7 @@ export interface UploadedInput {
   readonly copies: number | null;
 }
 
-/** Packed values (kernel/lib/jobs/input-pages.ts). */
+/** Packed values (web/protocol/jobs/input-pages.ts). */
 interface PackedPage {
   readonly page: Uint8Array;
   readonly items: number;

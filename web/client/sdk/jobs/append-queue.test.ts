@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
-import type { EventId } from '../../../kernel/lib/ids.ts';
-import type { EventBody } from '../../../kernel/protocol/jobs/ledger-event.ts';
-import type { JobInput } from '../../../kernel/protocol/jobs/job-manifest.ts';
+import type { EventId } from '../../../lib/ids.ts';
+import type { EventBody } from '../../../protocol/jobs/ledger-event.ts';
+import type { JobInput } from '../../../protocol/jobs/job-manifest.ts';
 import { someEvent, someJob } from '../../../kernel/testing/fake-jobs.ts';
 import { AppendQueue } from './append-queue.ts';
 import { LullError } from '../errors.ts';

@@ -2,13 +2,13 @@
 // flight, are batched, because a job accepts a limited number of appends. If two tabs of one
 // identity append concurrently, only one append counts (services/ledger/fold/append-chain.ts); the
 // other tab detects this and appends its input again.
-import type { EventId, JobId } from '../../../kernel/lib/ids.ts';
-import type { FaultCode, Outcome } from '../../../kernel/lib/outcome.ts';
-import { appendsPerJobMax } from '../../../kernel/limits.ts';
-import { ledgerContract } from '../../../kernel/protocol/contracts/ledger.ts';
-import { schedulerContract } from '../../../kernel/protocol/contracts/scheduler.ts';
-import type { JobInput } from '../../../kernel/protocol/jobs/job-manifest.ts';
-import type { Bus } from '../../../kernel/service.ts';
+import type { EventId, JobId } from '../../../lib/ids.ts';
+import type { FaultCode, Outcome } from '../../../lib/outcome.ts';
+import { appendsPerJobMax } from '../../../protocol/limits.ts';
+import { ledgerContract } from '../../../protocol/contracts/ledger.ts';
+import { schedulerContract } from '../../../protocol/contracts/scheduler.ts';
+import type { JobInput } from '../../../protocol/jobs/job-manifest.ts';
+import type { Bus } from '../../../platform/service.ts';
 import { LullError, valueOf } from '../errors.ts';
 import type { UploadedInput } from '../inputs/upload-inputs.ts';
 import type { Inputs } from '../../api/types.ts';

@@ -1,7 +1,7 @@
 // One ledger catches up with another that it has never synced with.
 import { expect, it } from 'vitest';
-import { ledgerContract } from '../../../kernel/protocol/contracts/ledger.ts';
-import type { Bus } from '../../../kernel/service.ts';
+import { ledgerContract } from '../../../protocol/contracts/ledger.ts';
+import type { Bus } from '../../../platform/service.ts';
 import { TestGroup } from '../../../kernel/testing/test-group.ts';
 import { catchUpJob } from './catch-up.ts';
 import { lullOf } from '../testing/lull-of.ts';

@@ -1,9 +1,9 @@
 // Fetches a job's events from a member. Without this, a job that was just found would look new
 // until the next ledger sync.
-import type { JobId, PeerId } from '../../../kernel/lib/ids.ts';
-import { eventsPerExchangeMax, eventsPerJobMax } from '../../../kernel/limits.ts';
-import { ledgerContract } from '../../../kernel/protocol/contracts/ledger.ts';
-import type { Bus } from '../../../kernel/service.ts';
+import type { JobId, PeerId } from '../../../lib/ids.ts';
+import { eventsPerExchangeMax, eventsPerJobMax } from '../../../protocol/limits.ts';
+import { ledgerContract } from '../../../protocol/contracts/ledger.ts';
+import type { Bus } from '../../../platform/service.ts';
 
 const roundsMax = Math.ceil(eventsPerJobMax / eventsPerExchangeMax);
 const zeroDigest = '0'.repeat(64);

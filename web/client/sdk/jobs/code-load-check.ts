@@ -1,11 +1,11 @@
 // Confirms a donor's report that an own job's code cannot be loaded, by loading it in this tab. One
 // donor's report does not fail a job, and a lone donor would never get a second. A page that cannot
 // run code accepts the report after `itemAttemptsMax` attempts.
-import { itemAttemptsMax, runTimeoutMs } from '../../../kernel/limits.ts';
-import { executorContract } from '../../../kernel/protocol/contracts/executor.ts';
-import { ledgerContract, type JobSummary } from '../../../kernel/protocol/contracts/ledger.ts';
-import { semanticsOf } from '../../../kernel/protocol/sandbox/clock-and-seed-semantics.ts';
-import type { Bus } from '../../../kernel/service.ts';
+import { itemAttemptsMax, runTimeoutMs } from '../../../protocol/limits.ts';
+import { executorContract } from '../../../protocol/contracts/executor.ts';
+import { ledgerContract, type JobSummary } from '../../../protocol/contracts/ledger.ts';
+import { semanticsOf } from '../../../protocol/sandbox/clock-and-seed-semantics.ts';
+import type { Bus } from '../../../platform/service.ts';
 import { fetchObjectText } from '../storage/put-get-objects.ts';
 import { ownProgram } from '../inputs/store-shared-files.ts';
 

@@ -2,10 +2,10 @@
 // a time, so nothing about them changes and they need not fit in memory.
 import { describeSkipped, describeShortfall } from '../../../data/text/describe-skipped.ts';
 import { decodeForPython } from '../../../data/values/decode-value.ts';
-import { RangeSet } from '../../../kernel/lib/collections/range-map.ts';
-import { encodeValue } from '../../../kernel/lib/encoding/value-codec.ts';
-import { describeOversize, itemBytesMaxOf } from '../../../kernel/lib/jobs/item-size.ts';
-import { wasStopped } from '../../../kernel/lib/jobs/terminal-states.ts';
+import { RangeSet } from '../../../lib/collections/range-map.ts';
+import { encodeValue } from '../../../lib/encoding/value-codec.ts';
+import { describeOversize, itemBytesMaxOf } from '../../../protocol/jobs/item-size.ts';
+import { wasStopped } from '../../../protocol/jobs/terminal-states.ts';
 import type { ResultsInput } from '../../api/data.ts';
 import { badInput, LullError, unlessAborted } from '../errors.ts';
 import type { JobHandle } from './job-handle.ts';

@@ -1,6 +1,6 @@
 // Buffers the items decided since a result stream last read, so that the stream wakes immediately
 // and fetches only those.
-import { RangeSet, type Span } from '../../../kernel/lib/collections/range-map.ts';
+import { RangeSet, type Span } from '../../../lib/collections/range-map.ts';
 
 export class DecisionBuffer {
   #items = new RangeSet();

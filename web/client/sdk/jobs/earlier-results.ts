@@ -2,8 +2,8 @@
 // with the reason, so that no table passes for complete.
 import type { ValueDecoder } from '../inputs/read-item-input.ts';
 import { missingResult } from '../../../data/text/csv/missing-result.ts';
-import { RangeSet } from '../../../kernel/lib/collections/range-map.ts';
-import type { Range } from '../../../kernel/protocol/schemas.ts';
+import { RangeSet } from '../../../lib/collections/range-map.ts';
+import type { Range } from '../../../protocol/schemas.ts';
 import type { JobView } from './job-view.ts';
 import type { Result, StreamOptions } from '../../api/types.ts';
 import { LullError } from '../errors.ts';

@@ -1,10 +1,10 @@
 // Finds a job by its id, in any group, and loads its manifest and events into this tab's ledger.
-import type { JobId, PeerId } from '../../../kernel/lib/ids.ts';
-import { unwrap, type FaultError } from '../../../kernel/lib/outcome.ts';
-import type { Clock } from '../../../kernel/platform.ts';
-import { ledgerContract, type JobSummary } from '../../../kernel/protocol/contracts/ledger.ts';
-import type { RetentionRecord } from '../../../kernel/protocol/objects/retention-record.ts';
-import type { Bus } from '../../../kernel/service.ts';
+import type { JobId, PeerId } from '../../../lib/ids.ts';
+import { unwrap, type FaultError } from '../../../lib/outcome.ts';
+import type { Clock } from '../../../platform/ports.ts';
+import { ledgerContract, type JobSummary } from '../../../protocol/contracts/ledger.ts';
+import type { RetentionRecord } from '../../../protocol/objects/retention-record.ts';
+import type { Bus } from '../../../platform/service.ts';
 import { catchUpJob } from './catch-up.ts';
 import { LullError, valueOf } from '../errors.ts';
 import { goneReason, removalMessages } from '../release/removal.ts';

@@ -1,5 +1,5 @@
 // Lets a port's host follow the jobs one change at a time. It is not part of the public API.
-import type { Cancel } from '../../../kernel/platform.ts';
+import type { Cancel } from '../../../platform/ports.ts';
 import type { Job, Lull } from '../../api/types.ts';
 import type { serviceBackend, ServiceBackend } from '../services/service-backend.ts';
 

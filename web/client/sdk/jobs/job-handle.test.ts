@@ -1,18 +1,18 @@
 import { describe, expect, it } from 'vitest';
-import { failure, success } from '../../../kernel/lib/outcome.ts';
-import { encodeValue } from '../../../kernel/lib/encoding/value-codec.ts';
-import type { JobSummary } from '../../../kernel/protocol/contracts/ledger.ts';
-import { failedRangesMax } from '../../../kernel/protocol/jobs/ledger-event.ts';
+import { failure, success } from '../../../lib/outcome.ts';
+import { encodeValue } from '../../../lib/encoding/value-codec.ts';
+import type { JobSummary } from '../../../protocol/contracts/ledger.ts';
+import { failedRangesMax } from '../../../protocol/jobs/ledger-event.ts';
 import { someJob } from '../../../kernel/testing/fake-jobs.ts';
-import type { Bus } from '../../../kernel/service.ts';
+import type { Bus } from '../../../platform/service.ts';
 import { JobHandle } from './job-handle.ts';
 import { ResultBlobCache } from '../results/result-blob-cache.ts';
 import { FakeResults } from '../testing/fake-results.ts';
-import { durabilityContract } from '../../../kernel/protocol/contracts/durability.ts';
-import { executorContract } from '../../../kernel/protocol/contracts/executor.ts';
-import { ledgerContract } from '../../../kernel/protocol/contracts/ledger.ts';
-import { queueContract } from '../../../kernel/protocol/contracts/queue.ts';
-import type { Operation } from '../../../kernel/protocol/contract.ts';
+import { durabilityContract } from '../../../protocol/contracts/durability.ts';
+import { executorContract } from '../../../protocol/contracts/executor.ts';
+import { ledgerContract } from '../../../protocol/contracts/ledger.ts';
+import { queueContract } from '../../../protocol/contracts/queue.ts';
+import type { Operation } from '../../../protocol/contract.ts';
 import type { JobState, Result } from '../../api/types.ts';
 
 /** A handle on a fake ledger that the test controls. */

@@ -1,11 +1,11 @@
 // The local implementation of `Job`: adds to its view the changes that only the submitter may make.
 import { jobOptions } from '../../api/job-spec.ts';
-import { countItems, subtract } from '../../../kernel/lib/collections/range-list.ts';
-import type { JobId } from '../../../kernel/lib/ids.ts';
-import { hasEnded } from '../../../kernel/lib/jobs/terminal-states.ts';
-import type { JobSummary } from '../../../kernel/protocol/contracts/ledger.ts';
-import { failedRangesMax } from '../../../kernel/protocol/jobs/ledger-event.ts';
-import type { Range } from '../../../kernel/protocol/schemas.ts';
+import { countItems, subtract } from '../../../lib/collections/range-list.ts';
+import type { JobId } from '../../../lib/ids.ts';
+import { hasEnded } from '../../../protocol/jobs/terminal-states.ts';
+import type { JobSummary } from '../../../protocol/contracts/ledger.ts';
+import { failedRangesMax } from '../../../protocol/jobs/ledger-event.ts';
+import type { Range } from '../../../protocol/schemas.ts';
 import { AppendQueue } from './append-queue.ts';
 import type { LayerSpec } from '../../api/layer-spec.ts';
 import { badInput, LullError, valueOf } from '../errors.ts';
@@ -33,12 +33,12 @@ import { snapshot } from '../lib/snapshot.ts';
 import { isResultsInput } from '../../api/data.ts';
 import { waitForEarlierJob } from '../inputs/earlier-job.ts';
 import { JobView } from './job-view.ts';
-import { extendsItself, hasWork, renewalOf } from '../../../kernel/protocol/jobs/job-life.ts';
+import { extendsItself, hasWork, renewalOf } from '../../../protocol/jobs/job-life.ts';
 import { extendJob, renewJob } from '../release/job-expiry.ts';
 import { CallerHeartbeat } from '../release/caller-heartbeat.ts';
 import { renewHolds } from '../release/file-holds.ts';
 import { findRetentionRecord } from '../release/retention-records.ts';
-import { isEvictable } from '../../../kernel/protocol/objects/retention.ts';
+import { isEvictable } from '../../../protocol/objects/retention.ts';
 
 /**
  * The ledger waits for members and then for other groups, which can exceed the default timeout

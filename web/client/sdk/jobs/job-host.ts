@@ -1,9 +1,9 @@
 // What a job's handle needs from its page.
-import type { IdentityId } from '../../../kernel/lib/ids.ts';
-import type { Cancel } from '../../../kernel/platform.ts';
-import type { JobSummary } from '../../../kernel/protocol/contracts/ledger.ts';
-import type { Range } from '../../../kernel/protocol/schemas.ts';
-import type { Bus } from '../../../kernel/service.ts';
+import type { IdentityId } from '../../../lib/ids.ts';
+import type { Cancel } from '../../../platform/ports.ts';
+import type { JobSummary } from '../../../protocol/contracts/ledger.ts';
+import type { Range } from '../../../protocol/schemas.ts';
+import type { Bus } from '../../../platform/service.ts';
 import type { UploadedInput } from '../inputs/upload-inputs.ts';
 import type { Inputs, Job } from '../../api/types.ts';
 import type { ResultBlobCache } from '../results/result-blob-cache.ts';

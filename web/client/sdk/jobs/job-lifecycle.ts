@@ -15,14 +15,14 @@
 //   queued --> running --> done, failed, cancelled      a retry reopens a done or failed job
 //      ^          ^
 //      +- paused -+
-import { hasEnded, wasStopped } from '../../../kernel/lib/jobs/terminal-states.ts';
-import { callTimeoutMs, jobsPublishEveryMs } from '../../../kernel/limits.ts';
-import type { JobSummary } from '../../../kernel/protocol/contracts/ledger.ts';
+import { hasEnded, wasStopped } from '../../../protocol/jobs/terminal-states.ts';
+import { callTimeoutMs, jobsPublishEveryMs } from '../../../protocol/limits.ts';
+import type { JobSummary } from '../../../protocol/contracts/ledger.ts';
 import { deferred } from '../lib/deferred.ts';
 import { LullError, messageOf } from '../errors.ts';
 import type { JobState } from '../../api/types.ts';
 import { hasExpired, removalMessages, removalReason } from '../release/removal.ts';
-import type { Download, JobActivity, Transfer } from '../../../kernel/lib/jobs/activity.ts';
+import type { Download, JobActivity, Transfer } from '../../../protocol/jobs/activity.ts';
 import type { JobHost } from './job-host.ts';
 import { JobPromises } from './job-promises.ts';
 

@@ -1,10 +1,10 @@
 // Reads a job's results for its handle, and reports what keeps its readers waiting.
-import { hasEnded } from '../../../kernel/lib/jobs/terminal-states.ts';
-import { countItems } from '../../../kernel/lib/collections/range-list.ts';
+import { hasEnded } from '../../../protocol/jobs/terminal-states.ts';
+import { countItems } from '../../../lib/collections/range-list.ts';
 import { decodeForPython } from '../../../data/values/decode-value.ts';
-import type { DecidedSpan } from '../../../kernel/protocol/contracts/ledger.ts';
-import { isEvictable } from '../../../kernel/protocol/objects/retention.ts';
-import type { Range } from '../../../kernel/protocol/schemas.ts';
+import type { DecidedSpan } from '../../../protocol/contracts/ledger.ts';
+import { isEvictable } from '../../../protocol/objects/retention.ts';
+import type { Range } from '../../../protocol/schemas.ts';
 import { recomputeInvalid } from '../results/invalid-results.ts';
 import { LostResults } from '../results/lost-result-detector.ts';
 import { ResultReader } from '../results/result-reader.ts';
@@ -17,7 +17,7 @@ import type { ValueDecoder } from '../inputs/read-item-input.ts';
 import type { JobHost } from './job-host.ts';
 import type { JobLifecycle } from './job-lifecycle.ts';
 import type { Withdrawals } from './withdrawals.ts';
-import { uncovered } from '../../../kernel/lib/collections/uncovered-ranges.ts';
+import { uncovered } from '../../../lib/collections/uncovered-ranges.ts';
 
 export interface ReadOptions extends Omit<StreamOptions, 'partial'> {
   /** Within the SDK: makes each value from its bytes, and throws if they are invalid. */

@@ -1,10 +1,10 @@
 // Polls for what the kernel does not publish about a job: its claims, its copies, and whether its
 // code loads.
-import { hasEnded } from '../../../kernel/lib/jobs/terminal-states.ts';
-import { countItems, union } from '../../../kernel/lib/collections/range-list.ts';
-import { slowTransferMsMax } from '../../../kernel/limits.ts';
-import { durabilityContract } from '../../../kernel/protocol/contracts/durability.ts';
-import { queueContract } from '../../../kernel/protocol/contracts/queue.ts';
+import { hasEnded } from '../../../protocol/jobs/terminal-states.ts';
+import { countItems, union } from '../../../lib/collections/range-list.ts';
+import { slowTransferMsMax } from '../../../protocol/limits.ts';
+import { durabilityContract } from '../../../protocol/contracts/durability.ts';
+import { queueContract } from '../../../protocol/contracts/queue.ts';
 import { CodeLoadCheck } from './code-load-check.ts';
 import { leasedRanges } from '../status/overview.ts';
 import type { JobHost } from './job-host.ts';

@@ -1,5 +1,5 @@
 // A job's `ready` and `done`, for local and remote handles.
-import { hasEnded } from '../../../kernel/lib/jobs/terminal-states.ts';
+import { hasEnded } from '../../../protocol/jobs/terminal-states.ts';
 import { deferred } from '../lib/deferred.ts';
 import type { JobState } from '../../api/types.ts';
 

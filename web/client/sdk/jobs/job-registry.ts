@@ -1,9 +1,9 @@
 // Holds one handle for each job that this page uses, and keeps the handles in sync with the ledger.
-import type { JobId, ObjectId } from '../../../kernel/lib/ids.ts';
-import { hasEnded } from '../../../kernel/lib/jobs/terminal-states.ts';
-import { ledgerContract, type JobSummary } from '../../../kernel/protocol/contracts/ledger.ts';
-import { jobTagOf } from '../../../kernel/protocol/objects/retention-record.ts';
-import type { Bus } from '../../../kernel/service.ts';
+import type { JobId, ObjectId } from '../../../lib/ids.ts';
+import { hasEnded } from '../../../protocol/jobs/terminal-states.ts';
+import { ledgerContract, type JobSummary } from '../../../protocol/contracts/ledger.ts';
+import { jobTagOf } from '../../../protocol/objects/retention-record.ts';
+import type { Bus } from '../../../platform/service.ts';
 import type { KernelHost } from '../host/kernel-host.ts';
 import type { KernelMonitor } from '../host/kernel-monitor.ts';
 import type { PutSource } from '../storage/put-get-objects.ts';
@@ -18,7 +18,7 @@ import type { JobHost } from './job-host.ts';
 import type { JobFeed } from './job-feed.ts';
 import type { Job } from '../../api/types.ts';
 import { holdFile } from '../release/file-holds.ts';
-import { isRenewalDue } from '../../../kernel/protocol/jobs/job-life.ts';
+import { isRenewalDue } from '../../../protocol/jobs/job-life.ts';
 import { ResultBlobCache } from '../results/result-blob-cache.ts';
 
 const pollEveryMs = 500;

@@ -1,15 +1,15 @@
 // The half of a local `Job` that anybody may use: its state, results, input and code. Its state
 // machine is drawn in job-lifecycle.ts.
-import type { IdentityId, JobId } from '../../../kernel/lib/ids.ts';
-import { RangeSet } from '../../../kernel/lib/collections/range-map.ts';
-import { hasEnded, wasStopped } from '../../../kernel/lib/jobs/terminal-states.ts';
-import { groupNameOf } from '../../../kernel/lib/identity/generated-names.ts';
+import type { IdentityId, JobId } from '../../../lib/ids.ts';
+import { RangeSet } from '../../../lib/collections/range-map.ts';
+import { hasEnded, wasStopped } from '../../../protocol/jobs/terminal-states.ts';
+import { groupNameOf } from '../../../lib/identity/generated-names.ts';
 import type { TableCell } from '../../../data/values/table-cell.ts';
 import { cellsOf } from '../../../data/values/table-row-codec.ts';
 import { decodeItemForPython } from '../../../data/values/python/decode-item.ts';
-import { reduceSemanticsOf } from '../../../kernel/protocol/sandbox/clock-and-seed-semantics.ts';
-import { sharedFilesOf } from '../../../kernel/protocol/jobs/job-manifest.ts';
-import type { Range } from '../../../kernel/protocol/schemas.ts';
+import { reduceSemanticsOf } from '../../../protocol/sandbox/clock-and-seed-semantics.ts';
+import { sharedFilesOf } from '../../../protocol/jobs/job-manifest.ts';
+import type { Range } from '../../../protocol/schemas.ts';
 import { allValues, jobEndedError, shortfallError } from '../results/collect.ts';
 import { readItemInputs, type ValueDecoder } from '../inputs/read-item-input.ts';
 import { Listeners } from '../lib/listeners.ts';
@@ -34,7 +34,7 @@ import type { Finding } from '../../api/usage-types.ts';
 import { jobFindings } from '../status/anomaly-findings.ts';
 import { AutoRelease } from '../release/auto-release.ts';
 import { JobResults } from '../results/job-results.ts';
-import type { JobActivity } from '../../../kernel/lib/jobs/activity.ts';
+import type { JobActivity } from '../../../protocol/jobs/activity.ts';
 import { describeActivity } from '../../../data/text/describe-activity.ts';
 import type { JobHost } from './job-host.ts';
 import { JobLifecycle } from './job-lifecycle.ts';
@@ -42,9 +42,9 @@ import { JobOutput, type ReadOptions } from './job-output.ts';
 import { JobPoller } from './job-poller.ts';
 import { noProgress } from './job-snapshot.ts';
 import { decodeArgs } from '../lib/decode-args.ts';
-import { jobExpiry } from '../../../kernel/protocol/jobs/job-life.ts';
-import { jobLifeMsDefault } from '../../../kernel/limits.ts';
-import { undecidedCount } from '../../../kernel/lib/jobs/item-counts.ts';
+import { jobExpiry } from '../../../protocol/jobs/job-life.ts';
+import { jobLifeMsDefault } from '../../../protocol/limits.ts';
+import { undecidedCount } from '../../../protocol/jobs/item-counts.ts';
 import { Withdrawals } from './withdrawals.ts';
 
 export abstract class JobView extends JobResults {

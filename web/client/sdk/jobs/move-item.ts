@@ -1,8 +1,8 @@
 // Implements job.move(): asks the donor that runs an item to release it, so that another resumes
 // from its checkpoint.
-import type { JobId } from '../../../kernel/lib/ids.ts';
-import { schedulerContract } from '../../../kernel/protocol/contracts/scheduler.ts';
-import type { Bus } from '../../../kernel/service.ts';
+import type { JobId } from '../../../lib/ids.ts';
+import { schedulerContract } from '../../../protocol/contracts/scheduler.ts';
+import type { Bus } from '../../../platform/service.ts';
 import { valueOf } from '../errors.ts';
 
 /** False if the item is not running or saves no state. */

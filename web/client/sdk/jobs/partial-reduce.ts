@@ -1,10 +1,10 @@
 // Runs a job's reduce step before it has all results, for the job's page. A step may rely on
 // `values[i]` being the value of item i, so it gets only the results before the first gap.
 import { decodeForPython } from '../../../data/values/decode-value.ts';
-import { ledgerContract } from '../../../kernel/protocol/contracts/ledger.ts';
-import { stoppable } from '../../../kernel/clients/stoppable-run.ts';
-import { evaluationBytesMax } from '../../../kernel/limits.ts';
-import type { Bus } from '../../../kernel/service.ts';
+import { ledgerContract } from '../../../protocol/contracts/ledger.ts';
+import { stoppable } from '../../../platform/requests/stoppable-run.ts';
+import { evaluationBytesMax } from '../../../protocol/limits.ts';
+import type { Bus } from '../../../platform/service.ts';
 import type { Job, Result, Span } from '../../api/types.ts';
 import { valueOf } from '../errors.ts';
 import type { JobHandle } from './job-handle.ts';

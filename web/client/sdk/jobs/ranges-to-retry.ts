@@ -1,6 +1,6 @@
-import type { DecidedSpan } from '../../../kernel/protocol/contracts/ledger.ts';
+import type { DecidedSpan } from '../../../protocol/contracts/ledger.ts';
 import { LullError } from '../errors.ts';
-import { intersect, union, type RangeList } from '../../../kernel/lib/collections/range-list.ts';
+import { intersect, union, type RangeList } from '../../../lib/collections/range-list.ts';
 
 /** The listed items that have finished, or else all failed ones. @throws LullError if there are none */
 export function rangesToRetry(

@@ -1,7 +1,7 @@
-import { originalRange, readIndices } from '../../../kernel/formats/rerun-indices.ts';
-import type { JobSummary } from '../../../kernel/protocol/contracts/ledger.ts';
-import type { Range } from '../../../kernel/protocol/schemas.ts';
-import type { Bus } from '../../../kernel/service.ts';
+import { originalRange, readIndices } from '../../../protocol/formats/rerun-indices.ts';
+import type { JobSummary } from '../../../protocol/contracts/ledger.ts';
+import type { Range } from '../../../protocol/schemas.ts';
+import type { Bus } from '../../../platform/service.ts';
 import { fetchSegment } from '../storage/put-get-objects.ts';
 
 /** Maps a range in a job's events to its items as users count them, which differs for a rerun. */

@@ -2,9 +2,9 @@
 // those items alone, numbered from 0. The handle stands for the whole: it has every item under its
 // original index, and takes the other results from the earlier job, which it keeps as long as itself.
 import { unknownInput } from '../../../data/text/csv/missing-result.ts';
-import { originalRange, readIndices } from '../../../kernel/formats/rerun-indices.ts';
-import { isWaitingFor, type JobActivity } from '../../../kernel/lib/jobs/activity.ts';
-import { hasEnded } from '../../../kernel/lib/jobs/terminal-states.ts';
+import { originalRange, readIndices } from '../../../protocol/formats/rerun-indices.ts';
+import { isWaitingFor, type JobActivity } from '../../../protocol/jobs/activity.ts';
+import { hasEnded } from '../../../protocol/jobs/terminal-states.ts';
 import type { JobStatus, Overview, Progress, Result, Span } from '../../api/types.ts';
 import type { Finding } from '../../api/usage-types.ts';
 import { checkIndices, checkItemRange } from '../argument-checks.ts';

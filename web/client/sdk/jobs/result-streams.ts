@@ -1,15 +1,15 @@
 // Streams a job's results while it runs, in input order or in completion order.
-import { RangeSet, type Span } from '../../../kernel/lib/collections/range-map.ts';
-import type { Range } from '../../../kernel/protocol/schemas.ts';
+import { RangeSet, type Span } from '../../../lib/collections/range-map.ts';
+import type { Range } from '../../../protocol/schemas.ts';
 import { DecisionBuffer } from './decision-buffer.ts';
 import type { ResultReader } from '../results/result-reader.ts';
 import type { Result } from '../../api/types.ts';
-import { hasEnded, wasStopped } from '../../../kernel/lib/jobs/terminal-states.ts';
+import { hasEnded, wasStopped } from '../../../protocol/jobs/terminal-states.ts';
 import { StorageDeadline } from '../status/storage-deadline.ts';
 import type { JobHost } from './job-host.ts';
 import type { JobLifecycle } from './job-lifecycle.ts';
 import type { Withdrawals } from './withdrawals.ts';
-import { countItems } from '../../../kernel/lib/collections/range-list.ts';
+import { countItems } from '../../../lib/collections/range-list.ts';
 
 const resultsPerRead = 2_000;
 const refetchAfterMs = 1_000;

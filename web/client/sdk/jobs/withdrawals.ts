@@ -1,11 +1,11 @@
 // Records a caller's withdrawals in the ledger (rule 6). A withdrawn item is recorded immediately,
 // and only once. A change of the counts alone is recorded less and less often, so that a day of
 // calls adds under 1 000 events.
-import { ledgerContract } from '../../../kernel/protocol/contracts/ledger.ts';
-import { waitAtMost } from '../../../kernel/lib/async/wait-at-most.ts';
-import { subtract, union, type RangeList } from '../../../kernel/lib/collections/range-list.ts';
-import { jobId, type JobId } from '../../../kernel/lib/ids.ts';
-import { withdrawnRangesMax } from '../../../kernel/protocol/jobs/ledger-event.ts';
+import { ledgerContract } from '../../../protocol/contracts/ledger.ts';
+import { waitAtMost } from '../../../lib/async/wait-at-most.ts';
+import { subtract, union, type RangeList } from '../../../lib/collections/range-list.ts';
+import { jobId, type JobId } from '../../../lib/ids.ts';
+import { withdrawnRangesMax } from '../../../protocol/jobs/ledger-event.ts';
 import type { Withdrawal } from '../../api/job-methods.ts';
 import { valueOf } from '../errors.ts';
 import type { JobHost } from './job-host.ts';

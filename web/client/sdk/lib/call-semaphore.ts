@@ -1,4 +1,4 @@
-import { Semaphore } from '../../../kernel/runtime/semaphore.ts';
+import { Semaphore } from '../../../platform/runtime/semaphore.ts';
 import { LullError } from '../errors.ts';
 
 const waitingMax = 100_000;

@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { encodeValue } from '../../../kernel/lib/encoding/value-codec.ts';
-import { unsendable } from '../../../kernel/lib/encoding/inspect-value.ts';
+import { encodeValue } from '../../../lib/encoding/value-codec.ts';
+import { unsendable } from '../../../lib/encoding/inspect-value.ts';
 import { snapshot } from './snapshot.ts';
 
 /** Changes every container in the value. */

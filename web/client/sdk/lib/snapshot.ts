@@ -1,7 +1,7 @@
 // Copies what a caller passes, so that changing it after the call does not change what is sent.
 // structuredClone cannot do this: Node's refuses files on disk, it copies the whole buffer behind a
 // view, and a thousand calls with one large argument would hold a thousand copies of it.
-import { equalBytes } from '../../../kernel/lib/bytes/bytes.ts';
+import { equalBytes } from '../../../lib/bytes/bytes.ts';
 import {
   childrenOf,
   emptyContainer,
@@ -9,10 +9,10 @@ import {
   isObject,
   kindOf,
   tagOf,
-} from '../../../kernel/lib/encoding/containers.ts';
-import { pythonBytesOf } from '../../../kernel/lib/encoding/encoded-python-value.ts';
-import { isFile, isPicture } from '../../../kernel/lib/encoding/file-values.ts';
-import { inspectValue, tooDeep } from '../../../kernel/lib/encoding/inspect-value.ts';
+} from '../../../lib/encoding/containers.ts';
+import { pythonBytesOf } from '../../../lib/encoding/encoded-python-value.ts';
+import { isFile, isPicture } from '../../../lib/encoding/file-values.ts';
+import { inspectValue, tooDeep } from '../../../lib/encoding/inspect-value.ts';
 import {
   bytesOf,
   copyOfBytes,
@@ -20,9 +20,9 @@ import {
   overlapping,
   typeOfBytes,
   type Bytes,
-} from '../../../kernel/lib/encoding/overlapping-views.ts';
-import { unsendableKindOf } from '../../../kernel/lib/encoding/unsendable-values.ts';
-import { flatten, unflatten } from '../../../kernel/lib/encoding/value-graph.ts';
+} from '../../../lib/encoding/overlapping-views.ts';
+import { unsendableKindOf } from '../../../lib/encoding/unsendable-values.ts';
+import { flatten, unflatten } from '../../../lib/encoding/value-graph.ts';
 
 /** A value with more levels than this contains itself, or cannot be sent. */
 const levelsMax = 110;

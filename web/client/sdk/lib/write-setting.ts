@@ -1,7 +1,7 @@
-import type { JobId } from '../../../kernel/lib/ids.ts';
-import { ledgerContract } from '../../../kernel/protocol/contracts/ledger.ts';
-import type { EventBody } from '../../../kernel/protocol/jobs/ledger-event.ts';
-import type { Bus } from '../../../kernel/service.ts';
+import type { JobId } from '../../../lib/ids.ts';
+import { ledgerContract } from '../../../protocol/contracts/ledger.ts';
+import type { EventBody } from '../../../protocol/jobs/ledger-event.ts';
+import type { Bus } from '../../../platform/service.ts';
 
 export type Setting = Omit<Extract<EventBody, { kind: 'setting' }>, 'kind' | 'version'>;
 

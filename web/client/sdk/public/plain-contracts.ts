@@ -1,10 +1,10 @@
 // Replaces the kernel's contracts in the published types, which must not need valibot. The compiler
 // writes out the inferred type of a constant, whereas it would copy an alias as it stands.
-import type { Brand } from '../../../kernel/lib/ids.ts';
-import type * as executor from '../../../kernel/protocol/contracts/executor.ts';
-import type * as groups from '../../../kernel/protocol/contracts/groups.ts';
-import type * as membership from '../../../kernel/protocol/contracts/membership.ts';
-import type * as resources from '../../../kernel/protocol/contracts/resources.ts';
+import type { Brand } from '../../../lib/ids.ts';
+import type * as executor from '../../../protocol/contracts/executor.ts';
+import type * as groups from '../../../protocol/contracts/groups.ts';
+import type * as membership from '../../../protocol/contracts/membership.ts';
+import type * as resources from '../../../protocol/contracts/resources.ts';
 
 type Plain<T> =
   T extends Brand<string, string>

@@ -1,10 +1,10 @@
 // Releases what a program has received of its own job, unless it chose how long to keep the job.
-import { RangeSet, type Span } from '../../../kernel/lib/collections/range-map.ts';
-import { countItems, union } from '../../../kernel/lib/collections/range-list.ts';
-import { usageContract } from '../../../kernel/protocol/contracts/usage.ts';
-import type { JobSummary } from '../../../kernel/protocol/contracts/ledger.ts';
-import { isAudited } from '../../../kernel/protocol/jobs/job-manifest.ts';
-import type { Bus } from '../../../kernel/service.ts';
+import { RangeSet, type Span } from '../../../lib/collections/range-map.ts';
+import { countItems, union } from '../../../lib/collections/range-list.ts';
+import { usageContract } from '../../../protocol/contracts/usage.ts';
+import type { JobSummary } from '../../../protocol/contracts/ledger.ts';
+import { isAudited } from '../../../protocol/jobs/job-manifest.ts';
+import type { Bus } from '../../../platform/service.ts';
 import { callSemaphore } from '../lib/call-semaphore.ts';
 import { releaseJob, retainJob, type RetentionChange } from './retention-records.ts';
 

@@ -1,6 +1,6 @@
 // Releases the calls of a wrapped function in batches, as their results arrive.
-import { union, type RangeList } from '../../../kernel/lib/collections/range-list.ts';
-import type { Cancel, Clock } from '../../../kernel/platform.ts';
+import { union, type RangeList } from '../../../lib/collections/range-list.ts';
+import type { Cancel, Clock } from '../../../platform/ports.ts';
 import type { Job } from '../../api/types.ts';
 
 const batchMs = 250;

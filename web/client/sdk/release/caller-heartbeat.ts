@@ -1,7 +1,7 @@
 // Tells donors that the program of an attached job is still running (rule 18).
-import { callerHeartbeatMs } from '../../../kernel/limits.ts';
-import type { JobSummary } from '../../../kernel/protocol/contracts/ledger.ts';
-import type { Bus } from '../../../kernel/service.ts';
+import { callerHeartbeatMs } from '../../../protocol/limits.ts';
+import type { JobSummary } from '../../../protocol/contracts/ledger.ts';
+import type { Bus } from '../../../platform/service.ts';
 import { findRetentionRecord, releaseJob } from './retention-records.ts';
 
 export class CallerHeartbeat {

@@ -1,9 +1,9 @@
 // Keeps the stored files that a job uses for as long as the job (rule 12).
-import { forEachConcurrently } from '../../../kernel/lib/async/for-each-concurrently.ts';
-import type { ObjectId } from '../../../kernel/lib/ids.ts';
-import type { JobSummary } from '../../../kernel/protocol/contracts/ledger.ts';
-import { sharedFilesOf } from '../../../kernel/protocol/jobs/job-manifest.ts';
-import type { Bus } from '../../../kernel/service.ts';
+import { forEachConcurrently } from '../../../lib/async/for-each-concurrently.ts';
+import type { ObjectId } from '../../../lib/ids.ts';
+import type { JobSummary } from '../../../protocol/contracts/ledger.ts';
+import { sharedFilesOf } from '../../../protocol/jobs/job-manifest.ts';
+import type { Bus } from '../../../platform/service.ts';
 import { batchesOf } from '../inputs/stored-inputs.ts';
 import { findObjectManifest, updateRetentionRecord } from './retention-records.ts';
 

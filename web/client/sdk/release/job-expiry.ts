@@ -1,12 +1,12 @@
 // Postpones a job's expiry.
-import type { JobSummary } from '../../../kernel/protocol/contracts/ledger.ts';
-import { jobExpiry, overdueMsMax } from '../../../kernel/protocol/jobs/job-life.ts';
-import type { Bus } from '../../../kernel/service.ts';
+import type { JobSummary } from '../../../protocol/contracts/ledger.ts';
+import { jobExpiry, overdueMsMax } from '../../../protocol/jobs/job-life.ts';
+import type { Bus } from '../../../platform/service.ts';
 import { LullError } from '../errors.ts';
 import { renewHolds } from './file-holds.ts';
 import { findObjectManifest, releaseJob, type RetentionChange } from './retention-records.ts';
-import { codeType } from '../../../kernel/protocol/objects/object-manifest.ts';
-import { jobExpiredReason } from '../../../kernel/protocol/objects/retention.ts';
+import { codeType } from '../../../protocol/objects/object-manifest.ts';
+import { jobExpiredReason } from '../../../protocol/objects/retention.ts';
 
 /** @throws LullError 'refused' for a job from before format 11, whose objects do not name it */
 export async function extendJob(

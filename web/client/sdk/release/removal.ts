@@ -1,14 +1,14 @@
 // Tells a reader that a job or its results were removed, as opposed to being offline.
-import { intersect } from '../../../kernel/lib/collections/range-list.ts';
-import type { Span } from '../../../kernel/lib/collections/range-map.ts';
-import { ledgerContract, type JobSummary } from '../../../kernel/protocol/contracts/ledger.ts';
-import type { RetentionRecord } from '../../../kernel/protocol/objects/retention-record.ts';
+import { intersect } from '../../../lib/collections/range-list.ts';
+import type { Span } from '../../../lib/collections/range-map.ts';
+import { ledgerContract, type JobSummary } from '../../../protocol/contracts/ledger.ts';
+import type { RetentionRecord } from '../../../protocol/objects/retention-record.ts';
 import {
   jobExpiredReason,
   retentionOf,
   type RemovalReason,
-} from '../../../kernel/protocol/objects/retention.ts';
-import type { Bus } from '../../../kernel/service.ts';
+} from '../../../protocol/objects/retention.ts';
+import type { Bus } from '../../../platform/service.ts';
 import { LullError } from '../errors.ts';
 import { findRetentionRecord } from './retention-records.ts';
 

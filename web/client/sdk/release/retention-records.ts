@@ -1,13 +1,13 @@
 // Reads and changes the retention record of a job (rule 12).
-import { slowTransferMsMax } from '../../../kernel/limits.ts';
-import type { RequestOf } from '../../../kernel/protocol/contract.ts';
-import { blocksContract } from '../../../kernel/protocol/contracts/blocks.ts';
-import type { JobSummary } from '../../../kernel/protocol/contracts/ledger.ts';
-import type { RetentionRecord } from '../../../kernel/protocol/objects/retention-record.ts';
-import type { Bus } from '../../../kernel/service.ts';
+import { slowTransferMsMax } from '../../../protocol/limits.ts';
+import type { RequestOf } from '../../../protocol/contract.ts';
+import { blocksContract } from '../../../protocol/contracts/blocks.ts';
+import type { JobSummary } from '../../../protocol/contracts/ledger.ts';
+import type { RetentionRecord } from '../../../protocol/objects/retention-record.ts';
+import type { Bus } from '../../../platform/service.ts';
 import { valueOf } from '../errors.ts';
-import type { IdentityId, JobId, ObjectId } from '../../../kernel/lib/ids.ts';
-import type { ObjectManifest } from '../../../kernel/protocol/objects/object-manifest.ts';
+import type { IdentityId, JobId, ObjectId } from '../../../lib/ids.ts';
+import type { ObjectManifest } from '../../../protocol/objects/object-manifest.ts';
 
 type Update = RequestOf<typeof blocksContract.updateRetentionRecord>;
 export type RetentionChange = Pick<

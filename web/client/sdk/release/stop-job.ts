@@ -1,10 +1,10 @@
 // Tells all stores that a job was cancelled or deleted.
-import { evictOldest } from '../../../kernel/lib/collections/evict-oldest.ts';
-import type { JobId } from '../../../kernel/lib/ids.ts';
-import { jobsPerIdentityMax } from '../../../kernel/limits.ts';
-import { ledgerContract, type JobSummary } from '../../../kernel/protocol/contracts/ledger.ts';
-import type { RetentionRecord } from '../../../kernel/protocol/objects/retention-record.ts';
-import type { Bus } from '../../../kernel/service.ts';
+import { evictOldest } from '../../../lib/collections/evict-oldest.ts';
+import type { JobId } from '../../../lib/ids.ts';
+import { jobsPerIdentityMax } from '../../../protocol/limits.ts';
+import { ledgerContract, type JobSummary } from '../../../protocol/contracts/ledger.ts';
+import type { RetentionRecord } from '../../../protocol/objects/retention-record.ts';
+import type { Bus } from '../../../platform/service.ts';
 import { callSemaphore } from '../lib/call-semaphore.ts';
 import { settleUsage } from '../status/usage.ts';
 import { findRetentionRecord, releaseJob } from './retention-records.ts';

@@ -1,5 +1,5 @@
 // Implements connect(): loads a site's /embed page in a hidden frame and opens a MessagePort to it.
-import { damagedLinkMessage, parseLink } from '../../../kernel/lib/identity/private-link.ts';
+import { damagedLinkMessage, parseLink } from '../../../lib/identity/private-link.ts';
 import { badInput, LullError } from '../errors.ts';
 import type { Lull } from '../../api/types.ts';
 import type { ConnectOptions, Net } from '../../api/connection-types.ts';

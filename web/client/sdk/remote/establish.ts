@@ -1,5 +1,5 @@
 // The steps of connect() that a page and Node have in common.
-import { isHex64 } from '../../../kernel/lib/ids.ts';
+import { isHex64 } from '../../../lib/ids.ts';
 import type { ConnectOptions } from '../../api/connection-types.ts';
 import { checkOptions } from '../argument-checks.ts';
 import { badInput, LullError, throwIfAborted, unlessAborted } from '../errors.ts';

@@ -16,7 +16,7 @@ import {
   type ToPage,
 } from './port-protocol.ts';
 import { callSemaphore } from '../lib/call-semaphore.ts';
-import type { UserRequest } from '../../../kernel/protocol/contracts/kernel.ts';
+import type { UserRequest } from '../../../protocol/contracts/kernel.ts';
 import type { HandlerReply } from '../services/service-backend.ts';
 
 /** The subset of MessagePort that is used. */

@@ -22,7 +22,7 @@ import type {
   Result,
   StreamOptions,
 } from '../../api/types.ts';
-import type { UserRequest } from '../../../kernel/protocol/contracts/kernel.ts';
+import type { UserRequest } from '../../../protocol/contracts/kernel.ts';
 import type { HandlerReply } from '../services/service-backend.ts';
 
 /** Rises with every change to these messages or to the methods that they call. */

@@ -2,8 +2,8 @@
 //
 // Only peers know a job, so a hidden /embed frame asks them. That frame is the larger download, and
 // loads only once the element is on screen. The element draws in the page's own font and colour.
-import { parseLink } from '../../../kernel/lib/identity/private-link.ts';
-import { hasEnded } from '../../../kernel/lib/jobs/terminal-states.ts';
+import { parseLink } from '../../../lib/identity/private-link.ts';
+import { hasEnded } from '../../../protocol/jobs/terminal-states.ts';
 import { hiddenFrame } from './hidden-frame.ts';
 import { portVersion, type ProgressReport, type WindowMessage } from './port-protocol.ts';
 import { progressView, type ProgressView } from './progress-view.ts';

@@ -1,6 +1,6 @@
 // Words a job's progress for the reader of another site. Pure.
 import { count, formatTimeLeft, percent, plural } from '../../../data/text/format.ts';
-import { hasEnded } from '../../../kernel/lib/jobs/terminal-states.ts';
+import { hasEnded } from '../../../protocol/jobs/terminal-states.ts';
 import type { ProgressReport } from './port-protocol.ts';
 
 export interface ProgressView {

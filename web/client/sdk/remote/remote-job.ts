@@ -10,8 +10,8 @@ import { checkItemRange } from '../argument-checks.ts';
 import { badInput, LullError } from '../errors.ts';
 import { allValues } from '../results/collect.ts';
 import { JobResults } from '../results/job-results.ts';
-import { hasEnded } from '../../../kernel/lib/jobs/terminal-states.ts';
-import { isWaitingFor } from '../../../kernel/lib/jobs/activity.ts';
+import { hasEnded } from '../../../protocol/jobs/terminal-states.ts';
+import { isWaitingFor } from '../../../protocol/jobs/activity.ts';
 import type {
   Inputs,
   Job,

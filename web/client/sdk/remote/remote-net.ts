@@ -1,7 +1,7 @@
 // The public API over a port. Synchronous members read state that the site's frame sends; the rest
 // are calls to it.
-import { bytesIn } from '../../../kernel/lib/bytes/buffer-views.ts';
-import { unsendable } from '../../../kernel/lib/encoding/inspect-value.ts';
+import { bytesIn } from '../../../lib/bytes/buffer-views.ts';
+import { unsendable } from '../../../lib/encoding/inspect-value.ts';
 import { deferred } from '../lib/deferred.ts';
 import { warnOnConsole, type Notifier } from '../lib/notifier.ts';
 import { badInput, LullError, throwIfAborted, unlessAborted } from '../errors.ts';
@@ -25,12 +25,12 @@ import { moduleFileOf, type ModuleBundler } from '../functions/module-file.ts';
 import { Preflight, type OuterNames } from '../functions/preflight.ts';
 import { optionNames, refuseUnknown } from '../option-names.ts';
 import { noProgress } from '../jobs/job-snapshot.ts';
-import type { IdentityId } from '../../../kernel/lib/ids.ts';
+import type { IdentityId } from '../../../lib/ids.ts';
 import { isResultsInput, type ResultsInput } from '../../api/data.ts';
 import { waitForEarlierJob, type Waiter } from '../inputs/earlier-job.ts';
 import { checkInputNames, listOf } from '../inputs/input-forms.ts';
 import { SoleCopies } from './sole-copies.ts';
-import { jobLifeMsDefault } from '../../../kernel/limits.ts';
+import { jobLifeMsDefault } from '../../../protocol/limits.ts';
 import { createServices } from '../services/services-api.ts';
 import { remoteServices } from './remote-services.ts';
 

@@ -1,6 +1,6 @@
 // Tracks the jobs and files of a connection that no other peer has yet.
 import type { SoleCopyIds } from '../../api/connection-types.ts';
-import { hasEnded } from '../../../kernel/lib/jobs/terminal-states.ts';
+import { hasEnded } from '../../../protocol/jobs/terminal-states.ts';
 import type { ObjectRef } from '../../api/types.ts';
 import type { PortCalls } from './port-calls.ts';
 import type { RemoteJob } from './remote-job.ts';

@@ -1,8 +1,8 @@
 // Turns the results that a submitter has read into `accepted` events (rule 6).
-import { encodeWire } from '../../../kernel/lib/encoding/wire-codec.ts';
-import { eventBytesMax } from '../../../kernel/limits.ts';
-import type { DecidedSpan } from '../../../kernel/protocol/contracts/ledger.ts';
-import { acceptedSpansMax, type EventBody } from '../../../kernel/protocol/jobs/ledger-event.ts';
+import { encodeWire } from '../../../lib/encoding/wire-codec.ts';
+import { eventBytesMax } from '../../../protocol/limits.ts';
+import type { DecidedSpan } from '../../../protocol/contracts/ledger.ts';
+import { acceptedSpansMax, type EventBody } from '../../../protocol/jobs/ledger-event.ts';
 
 type AcceptedEvent = Extract<EventBody, { kind: 'accepted' }>;
 

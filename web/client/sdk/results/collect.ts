@@ -1,5 +1,5 @@
 // Collects the values of a job, and describes a job that ended before it had them all.
-import { wasStopped } from '../../../kernel/lib/jobs/terminal-states.ts';
+import { wasStopped } from '../../../protocol/jobs/terminal-states.ts';
 import { ItemError, LullError } from '../errors.ts';
 import { hintAtLogs } from './log-hint.ts';
 import type { Job, ReduceOptions, Result } from '../../api/types.ts';

@@ -1,10 +1,10 @@
 // Has results that cannot be decoded computed again, without the donors who returned them.
-import { union } from '../../../kernel/lib/collections/range-list.ts';
-import type { IdentityId } from '../../../kernel/lib/ids.ts';
-import { wasStopped } from '../../../kernel/lib/jobs/terminal-states.ts';
-import { auditExcludedMax } from '../../../kernel/limits.ts';
-import type { DecidedSpan, JobSummary } from '../../../kernel/protocol/contracts/ledger.ts';
-import type { Bus } from '../../../kernel/service.ts';
+import { union } from '../../../lib/collections/range-list.ts';
+import type { IdentityId } from '../../../lib/ids.ts';
+import { wasStopped } from '../../../protocol/jobs/terminal-states.ts';
+import { auditExcludedMax } from '../../../protocol/limits.ts';
+import type { DecidedSpan, JobSummary } from '../../../protocol/contracts/ledger.ts';
+import type { Bus } from '../../../platform/service.ts';
 import { hasDonors, openRound } from './new-round.ts';
 import { writeSetting } from '../lib/write-setting.ts';
 

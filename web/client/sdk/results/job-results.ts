@@ -1,7 +1,7 @@
 // The ways to read a job's results, for local and remote handles. They are all made of `stream`, and
 // acknowledge the job once their caller has everything.
 import { withoutBookkeeping } from '../../../data/values/python/calls.ts';
-import { hasEnded } from '../../../kernel/lib/jobs/terminal-states.ts';
+import { hasEnded } from '../../../protocol/jobs/terminal-states.ts';
 import type {
   EachOptions,
   Job,

@@ -1,5 +1,5 @@
 // Prints a console hint when a job's items have written logs.
-import { firstOutputIn } from '../../../kernel/lib/jobs/resume-notice.ts';
+import { firstOutputIn } from '../../../protocol/jobs/resume-notice.ts';
 import type { Result } from '../../api/types.ts';
 
 const hinted = new WeakSet<object>();

@@ -1,9 +1,9 @@
 // A small job whose donors leave with its results: full kernels on a virtual clock.
 import { expect, test } from 'vitest';
-import { unwrap } from '../../../kernel/lib/outcome.ts';
-import { goneAfterMs } from '../../../kernel/limits.ts';
-import { blocksContract } from '../../../kernel/protocol/contracts/blocks.ts';
-import { ledgerContract } from '../../../kernel/protocol/contracts/ledger.ts';
+import { unwrap } from '../../../lib/outcome.ts';
+import { goneAfterMs } from '../../../protocol/limits.ts';
+import { blocksContract } from '../../../protocol/contracts/blocks.ts';
+import { ledgerContract } from '../../../protocol/contracts/ledger.ts';
 import { TestNetwork, tripled, tripleIn } from '../testing/test-network.ts';
 
 const donors = [1, 2, 3, 4, 5, 6].map((n) => `donor ${n}`);

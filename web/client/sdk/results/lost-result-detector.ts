@@ -1,13 +1,13 @@
 // Decides when a job's results count as lost. Their submitter then has them computed again (rule
 // 13), and a reader for whom that is impossible gets an error.
-import type { DecidedSpan, JobSummary } from '../../../kernel/protocol/contracts/ledger.ts';
-import { union } from '../../../kernel/lib/collections/range-list.ts';
-import type { ObjectId } from '../../../kernel/lib/ids.ts';
-import { evictOldest } from '../../../kernel/lib/collections/evict-oldest.ts';
-import { wasStopped } from '../../../kernel/lib/jobs/terminal-states.ts';
-import { goneAfterMs } from '../../../kernel/limits.ts';
-import { membershipContract, type Member } from '../../../kernel/protocol/contracts/membership.ts';
-import type { Bus } from '../../../kernel/service.ts';
+import type { DecidedSpan, JobSummary } from '../../../protocol/contracts/ledger.ts';
+import { union } from '../../../lib/collections/range-list.ts';
+import type { ObjectId } from '../../../lib/ids.ts';
+import { evictOldest } from '../../../lib/collections/evict-oldest.ts';
+import { wasStopped } from '../../../protocol/jobs/terminal-states.ts';
+import { goneAfterMs } from '../../../protocol/limits.ts';
+import { membershipContract, type Member } from '../../../protocol/contracts/membership.ts';
+import type { Bus } from '../../../platform/service.ts';
 import { LullError } from '../errors.ts';
 import { hasDonors, hasInputs, openRound } from './new-round.ts';
 

@@ -1,14 +1,14 @@
 // Lets a submitter have items computed again (rule 6).
-import { hull, intersect } from '../../../kernel/lib/collections/range-list.ts';
-import type { IdentityId, ObjectId } from '../../../kernel/lib/ids.ts';
-import { slowTransferMsMax } from '../../../kernel/limits.ts';
-import { blocksContract } from '../../../kernel/protocol/contracts/blocks.ts';
-import { groupsContract } from '../../../kernel/protocol/contracts/groups.ts';
-import { ledgerContract, type JobSummary } from '../../../kernel/protocol/contracts/ledger.ts';
-import { membershipContract } from '../../../kernel/protocol/contracts/membership.ts';
-import { sharedFilesOf } from '../../../kernel/protocol/jobs/job-manifest.ts';
-import { failedRangesMax } from '../../../kernel/protocol/jobs/ledger-event.ts';
-import type { Bus } from '../../../kernel/service.ts';
+import { hull, intersect } from '../../../lib/collections/range-list.ts';
+import type { IdentityId, ObjectId } from '../../../lib/ids.ts';
+import { slowTransferMsMax } from '../../../protocol/limits.ts';
+import { blocksContract } from '../../../protocol/contracts/blocks.ts';
+import { groupsContract } from '../../../protocol/contracts/groups.ts';
+import { ledgerContract, type JobSummary } from '../../../protocol/contracts/ledger.ts';
+import { membershipContract } from '../../../protocol/contracts/membership.ts';
+import { sharedFilesOf } from '../../../protocol/jobs/job-manifest.ts';
+import { failedRangesMax } from '../../../protocol/jobs/ledger-event.ts';
+import type { Bus } from '../../../platform/service.ts';
 import { retainJob } from '../release/retention-records.ts';
 import { writeSetting } from '../lib/write-setting.ts';
 

@@ -3,10 +3,10 @@
 import { describeCall } from '../../../data/text/describe-call.ts';
 import { decodeValue } from '../../../data/values/decode-value.ts';
 import { exceptionOf, raisedKey, type PythonException } from '../../../data/values/python/calls.ts';
-import { slicePacked } from '../../../kernel/lib/bytes/packed-list.ts';
-import type { ResultBlob } from '../../../kernel/lib/jobs/result-blob.ts';
-import type { JobManifest } from '../../../kernel/protocol/jobs/job-manifest.ts';
-import { raisedCharsMax, type RaisedCall } from '../../../kernel/protocol/jobs/ledger-event.ts';
+import { slicePacked } from '../../../lib/bytes/packed-list.ts';
+import type { ResultBlob } from '../../../protocol/jobs/result-blob.ts';
+import type { JobManifest } from '../../../protocol/jobs/job-manifest.ts';
+import { raisedCharsMax, type RaisedCall } from '../../../protocol/jobs/ledger-event.ts';
 import type { ItemFailure } from '../../api/types.ts';
 
 /** Every member stores these records, so only the first few of each class have details. */

@@ -1,12 +1,12 @@
 // Runs a job's reduce step over its values, in a sandbox of the tab that has the results.
-import { pack } from '../../../kernel/lib/bytes/packed-list.ts';
-import { encodeValue } from '../../../kernel/lib/encoding/value-codec.ts';
+import { pack } from '../../../lib/bytes/packed-list.ts';
+import { encodeValue } from '../../../lib/encoding/value-codec.ts';
 import { decodeValue } from '../../../data/values/decode-value.ts';
-import { runTimeoutMs } from '../../../kernel/limits.ts';
-import { executorContract, type OwnProgram } from '../../../kernel/protocol/contracts/executor.ts';
-import type { JobSummary } from '../../../kernel/protocol/contracts/ledger.ts';
-import { reduceSemanticsOf } from '../../../kernel/protocol/sandbox/clock-and-seed-semantics.ts';
-import type { Bus } from '../../../kernel/service.ts';
+import { runTimeoutMs } from '../../../protocol/limits.ts';
+import { executorContract, type OwnProgram } from '../../../protocol/contracts/executor.ts';
+import type { JobSummary } from '../../../protocol/contracts/ledger.ts';
+import { reduceSemanticsOf } from '../../../protocol/sandbox/clock-and-seed-semantics.ts';
+import type { Bus } from '../../../platform/service.ts';
 import { badInput, LullError, valueOf } from '../errors.ts';
 import { reduceProgram } from '../inputs/store-shared-files.ts';
 import { fetchObjectText } from '../storage/put-get-objects.ts';

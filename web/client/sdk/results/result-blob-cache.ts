@@ -1,9 +1,9 @@
 // Holds result blobs from their request until they have been read to their end. All jobs of a page
 // share one cache, so its bounds do not depend on their number.
-import { evictOldest } from '../../../kernel/lib/collections/evict-oldest.ts';
-import type { JobId, ObjectId } from '../../../kernel/lib/ids.ts';
-import type { ResultBlob } from '../../../kernel/lib/jobs/result-blob.ts';
-import type { ObjectManifest } from '../../../kernel/protocol/objects/object-manifest.ts';
+import { evictOldest } from '../../../lib/collections/evict-oldest.ts';
+import type { JobId, ObjectId } from '../../../lib/ids.ts';
+import type { ResultBlob } from '../../../protocol/jobs/result-blob.ts';
+import type { ObjectManifest } from '../../../protocol/objects/object-manifest.ts';
 
 export const cachedBytesMax = 48 * 1024 * 1024;
 /** A port has up to 64 streams, and each reads eight blobs ahead. */

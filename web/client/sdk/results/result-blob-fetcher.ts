@@ -1,15 +1,15 @@
 // Fetches a job's result blobs ahead of its readers.
-import { decodeResultBlob } from '../../../kernel/formats/result-blob-codec.ts';
-import { resultBlobBytesMaxOf } from '../../../kernel/lib/jobs/item-size.ts';
-import { forEachConcurrently } from '../../../kernel/lib/async/for-each-concurrently.ts';
-import { totalLength } from '../../../kernel/lib/bytes/buffer-list.ts';
-import { concatBytes } from '../../../kernel/lib/bytes/bytes.ts';
-import type { JobId, ObjectId } from '../../../kernel/lib/ids.ts';
-import type { ResultBlob } from '../../../kernel/lib/jobs/result-blob.ts';
-import { slowTransferMsMax } from '../../../kernel/limits.ts';
-import { blocksContract } from '../../../kernel/protocol/contracts/blocks.ts';
-import type { JobManifest } from '../../../kernel/protocol/jobs/job-manifest.ts';
-import type { Bus } from '../../../kernel/service.ts';
+import { decodeResultBlob } from '../../../protocol/formats/result-blob-codec.ts';
+import { resultBlobBytesMaxOf } from '../../../protocol/jobs/item-size.ts';
+import { forEachConcurrently } from '../../../lib/async/for-each-concurrently.ts';
+import { totalLength } from '../../../lib/bytes/buffer-list.ts';
+import { concatBytes } from '../../../lib/bytes/bytes.ts';
+import type { JobId, ObjectId } from '../../../lib/ids.ts';
+import type { ResultBlob } from '../../../protocol/jobs/result-blob.ts';
+import { slowTransferMsMax } from '../../../protocol/limits.ts';
+import { blocksContract } from '../../../protocol/contracts/blocks.ts';
+import type { JobManifest } from '../../../protocol/jobs/job-manifest.ts';
+import type { Bus } from '../../../platform/service.ts';
 import { valueOf } from '../errors.ts';
 import { fetchObjectManifest } from '../storage/put-get-objects.ts';
 import { untracked } from '../storage/transfers.ts';

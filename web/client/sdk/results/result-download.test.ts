@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import type { ResultBlob } from '../../../kernel/lib/jobs/result-blob.ts';
+import type { ResultBlob } from '../../../protocol/jobs/result-blob.ts';
 import { ResultDownload } from './result-download.ts';
 
 const MiB = 2 ** 20;

@@ -1,7 +1,7 @@
 // Estimates how much of a job's results is still to arrive. Large ones may do so long after they
 // were computed.
-import type { Transfer } from '../../../kernel/lib/jobs/activity.ts';
-import type { ResultBlob } from '../../../kernel/lib/jobs/result-blob.ts';
+import type { Transfer } from '../../../protocol/jobs/activity.ts';
+import type { ResultBlob } from '../../../protocol/jobs/result-blob.ts';
 import { shownAfterMs, Transfers, type ReportProgress } from '../storage/transfers.ts';
 
 /** Smaller downloads would only make the job's activity flicker. */

@@ -1,14 +1,14 @@
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { describe, expect, it } from 'vitest';
-import { pack, unpack } from '../../../kernel/lib/bytes/packed-list.ts';
-import { hashOfPacked } from '../../../kernel/lib/verification/result-hash.ts';
-import { roundValues } from '../../../kernel/lib/verification/rounded-values.ts';
-import { encodeValue } from '../../../kernel/lib/encoding/value-codec.ts';
-import { jobId } from '../../../kernel/lib/ids.ts';
+import { pack, unpack } from '../../../lib/bytes/packed-list.ts';
+import { hashOfPacked } from '../../../protocol/jobs/result-hash.ts';
+import { roundValues } from '../../../protocol/verification/rounded-values.ts';
+import { encodeValue } from '../../../lib/encoding/value-codec.ts';
+import { jobId } from '../../../lib/ids.ts';
 import { hexNumber, someEvent, someIdentity, someJob } from '../../../kernel/testing/fake-jobs.ts';
 import { cachedBlobsMax, cachedBytesMax, ResultBlobCache } from './result-blob-cache.ts';
 import { ResultReader } from './result-reader.ts';
-import { blocksContract } from '../../../kernel/protocol/contracts/blocks.ts';
+import { blocksContract } from '../../../protocol/contracts/blocks.ts';
 import { FakeResults } from '../testing/fake-results.ts';
 
 const readerOf = (

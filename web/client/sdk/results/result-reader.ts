@@ -1,32 +1,32 @@
 // Reads a job's results: the ledger names the event that decided each item, and the event names the
 // blob with its value. A result that the submitter has seen is fixed by an `accepted` event and
 // never changes (rule 6).
-import type { JobId } from '../../../kernel/lib/ids.ts';
-import { announcedIn } from '../../../kernel/lib/verification/result-hash.ts';
-import { RangeMap } from '../../../kernel/lib/collections/range-map.ts';
-import type { ResultBlob } from '../../../kernel/lib/jobs/result-blob.ts';
+import type { JobId } from '../../../lib/ids.ts';
+import { announcedIn } from '../../../protocol/jobs/result-hash.ts';
+import { RangeMap } from '../../../lib/collections/range-map.ts';
+import type { ResultBlob } from '../../../protocol/jobs/result-blob.ts';
 import { unsteadyAdvice } from '../../../data/text/describe-activity.ts';
-import { nearHashOf } from '../../../kernel/protocol/jobs/compared-values.ts';
-import { isWellFormed } from '../../../kernel/lib/encoding/value-codec.ts';
+import { nearHashOf } from '../../../protocol/jobs/compared-values.ts';
+import { isWellFormed } from '../../../lib/encoding/value-codec.ts';
 import { decodeForPython, decodeValue } from '../../../data/values/decode-value.ts';
 import { decodeErrorFields } from '../../../data/values/error-fields.ts';
 import { unknownInput } from '../../../data/text/csv/missing-result.ts';
-import { slowTransferMsMax } from '../../../kernel/limits.ts';
-import { ledgerContract, type DecidedSpan } from '../../../kernel/protocol/contracts/ledger.ts';
+import { slowTransferMsMax } from '../../../protocol/limits.ts';
+import { ledgerContract, type DecidedSpan } from '../../../protocol/contracts/ledger.ts';
 import { acceptedEvents } from './accepted-events.ts';
 import { exceptionIn, RaisedCallRecorder, recordedFailure } from './raised-calls.ts';
 import type { PythonException } from '../../../data/values/python/calls.ts';
-import { isAudited, type JobManifest } from '../../../kernel/protocol/jobs/job-manifest.ts';
-import type { Range } from '../../../kernel/protocol/schemas.ts';
-import type { Bus } from '../../../kernel/service.ts';
+import { isAudited, type JobManifest } from '../../../protocol/jobs/job-manifest.ts';
+import type { Range } from '../../../protocol/schemas.ts';
+import type { Bus } from '../../../platform/service.ts';
 import { LullError, messageOf, valueOf } from '../errors.ts';
 import { readItemInput, type ValueDecoder } from '../inputs/read-item-input.ts';
 import type { ResultBlobCache } from './result-blob-cache.ts';
 import { blobsAhead, ResultBlobFetcher } from './result-blob-fetcher.ts';
 import type { Result } from '../../api/types.ts';
-import { votesByItem } from '../../../kernel/formats/job-rules.ts';
+import { votesByItem } from '../../../protocol/formats/job-rules.ts';
 import type { TrackDownload } from './result-download.ts';
-import { slicePacked } from '../../../kernel/lib/bytes/packed-list.ts';
+import { slicePacked } from '../../../lib/bytes/packed-list.ts';
 
 const spansPerQuery = 1_000;
 /**

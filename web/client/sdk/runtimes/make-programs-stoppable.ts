@@ -6,7 +6,7 @@ import {
   isThreaded,
   threadsNeedStoppableMessage,
 } from '../../../data/values/wasi/program-check.ts';
-import { itemMsDefault } from '../../../kernel/limits.ts';
+import { itemMsDefault } from '../../../protocol/limits.ts';
 import { badInput } from '../errors.ts';
 import { isObjectRef, type SharedFileInput } from '../inputs/list-shared-files.ts';
 import type { JobSpec, ObjectRef, SharedData } from '../../api/types.ts';

@@ -2,7 +2,7 @@
 import { expect, test } from 'vitest';
 import { scriptedSandbox, type Scripted } from '../../../kernel/testing/scripted-sandbox.ts';
 import { TestNetwork, tripled, tripleIn } from '../testing/test-network.ts';
-import { isWaitingFor } from '../../../kernel/lib/jobs/activity.ts';
+import { isWaitingFor } from '../../../protocol/jobs/activity.ts';
 
 const audited = { redundancy: 'audited', wrongMax: 0.05 } as const;
 const open = (script: (index: number, tab: string) => Scripted) =>

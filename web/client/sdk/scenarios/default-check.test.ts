@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest';
-import { concatBytes } from '../../../kernel/lib/bytes/bytes.ts';
-import type { Signer } from '../../../kernel/platform.ts';
+import { concatBytes } from '../../../lib/bytes/bytes.ts';
+import type { Signer } from '../../../platform/ports.ts';
 import { seededRandom } from '../../../kernel/testing/seeded-random.ts';
 import { testSigner } from '../../../kernel/testing/test-crypto.ts';
-import { isWaitingFor } from '../../../kernel/lib/jobs/activity.ts';
+import { isWaitingFor } from '../../../protocol/jobs/activity.ts';
 import { TestGroup, type GroupOptions, type TestPeer } from '../../../kernel/testing/test-group.ts';
 import { lullOf } from '../testing/lull-of.ts';
 import { TestNetwork } from '../testing/test-network.ts';

@@ -1,10 +1,10 @@
 // Jobs and apps share a donor's cores and share of time. Full kernels on a virtual clock, observed
 // from their sandboxes.
 import { expect, test } from 'vitest';
-import type { Sandbox } from '../../../kernel/platform.ts';
-import { unwrap } from '../../../kernel/lib/outcome.ts';
-import { networkContract } from '../../../kernel/protocol/contracts/network.ts';
-import { resourcesContract } from '../../../kernel/protocol/contracts/resources.ts';
+import type { Sandbox } from '../../../platform/ports.ts';
+import { unwrap } from '../../../lib/outcome.ts';
+import { networkContract } from '../../../protocol/contracts/network.ts';
+import { resourcesContract } from '../../../protocol/contracts/resources.ts';
 import { listSandbox } from '../../../kernel/testing/list-app-sandbox.ts';
 import { scriptedSandbox, type Scripted } from '../../../kernel/testing/scripted-sandbox.ts';
 import { TestNetwork, tripled, tripleIn } from '../testing/test-network.ts';

@@ -1,6 +1,6 @@
 // All sandboxes of a donor stay within its memory limit. Full kernels on a virtual clock.
 import { expect, test } from 'vitest';
-import type { Sandbox, SandboxHost } from '../../../kernel/platform.ts';
+import type { Sandbox, SandboxHost } from '../../../platform/ports.ts';
 import { listSandbox } from '../../../kernel/testing/list-app-sandbox.ts';
 import { scriptedSandbox, type Scripted } from '../../../kernel/testing/scripted-sandbox.ts';
 import { TestNetwork } from '../testing/test-network.ts';

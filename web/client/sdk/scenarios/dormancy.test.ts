@@ -1,7 +1,7 @@
 // Tabs that nothing needs close their links, and return when something does.
 import { expect, test } from 'vitest';
-import { ledgerContract } from '../../../kernel/protocol/contracts/ledger.ts';
-import { resourcesContract } from '../../../kernel/protocol/contracts/resources.ts';
+import { ledgerContract } from '../../../protocol/contracts/ledger.ts';
+import { resourcesContract } from '../../../protocol/contracts/resources.ts';
 import { listSandbox } from '../../../kernel/testing/list-app-sandbox.ts';
 import { TestNetwork, tripled, tripleIn, type Tab } from '../testing/test-network.ts';
 

@@ -2,9 +2,9 @@
 import { encode, ExtData } from '@msgpack/msgpack';
 import { expect, test } from 'vitest';
 import { sized } from '../../../../e2e/harness/soak-size.ts';
-import { ledgerContract } from '../../../kernel/protocol/contracts/ledger.ts';
-import { jobId } from '../../../kernel/lib/ids.ts';
-import { unwrap } from '../../../kernel/lib/outcome.ts';
+import { ledgerContract } from '../../../protocol/contracts/ledger.ts';
+import { jobId } from '../../../lib/ids.ts';
+import { unwrap } from '../../../lib/outcome.ts';
 import { serviceCatalogue } from '../../../kernel/service-catalogue.ts';
 import { scriptedSandbox, type Scripted } from '../../../kernel/testing/scripted-sandbox.ts';
 import type { StartOptions } from '../../../kernel/testing/test-group.ts';

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { groupsContract } from '../../../kernel/protocol/contracts/groups.ts';
+import { groupsContract } from '../../../protocol/contracts/groups.ts';
 import { TestNetwork } from '../testing/test-network.ts';
 
 test('no group appears cut off when new groups replace its neighbours', async () => {

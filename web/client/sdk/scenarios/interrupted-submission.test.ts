@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
-import { unwrap } from '../../../kernel/lib/outcome.ts';
-import type { Storage } from '../../../kernel/platform.ts';
-import { ledgerContract } from '../../../kernel/protocol/contracts/ledger.ts';
+import { unwrap } from '../../../lib/outcome.ts';
+import type { Storage } from '../../../platform/ports.ts';
+import { ledgerContract } from '../../../protocol/contracts/ledger.ts';
 import { TestNetwork, tripled, tripleIn, type Tab } from '../testing/test-network.ts';
 
 test('a tab that is killed while it uploads leaves no partial job', async () => {

@@ -1,18 +1,18 @@
 // What becomes of finished jobs: archived, loaded on demand, deleted, or evicted by a quota.
 import { expect, test, vi } from 'vitest';
 import { soakTest } from '../../../../e2e/harness/soak-test.ts';
-import { jobId } from '../../../kernel/lib/ids.ts';
-import { unwrap } from '../../../kernel/lib/outcome.ts';
-import { blocksContract } from '../../../kernel/protocol/contracts/blocks.ts';
-import { ledgerContract } from '../../../kernel/protocol/contracts/ledger.ts';
-import type { RetentionRecord } from '../../../kernel/protocol/objects/retention-record.ts';
-import { memoryStorage } from '../../../kernel/memory-storage.ts';
+import { jobId } from '../../../lib/ids.ts';
+import { unwrap } from '../../../lib/outcome.ts';
+import { blocksContract } from '../../../protocol/contracts/blocks.ts';
+import { ledgerContract } from '../../../protocol/contracts/ledger.ts';
+import type { RetentionRecord } from '../../../protocol/objects/retention-record.ts';
+import { memoryStorage } from '../../../platform/memory-storage.ts';
 import { seededRandom } from '../../../kernel/testing/seeded-random.ts';
 import { settleUsage } from '../status/usage.ts';
 import { TestNetwork, tripled, tripleIn, type Tab } from '../testing/test-network.ts';
 import type { Job } from '../../api/types.ts';
 
-vi.mock('../../../kernel/limits.ts', async (original) => ({
+vi.mock('../../../protocol/limits.ts', async (original) => ({
   ...(await original<object>()),
   jobsPerIdentityMax: 5,
   recentJobsMax: 1,

@@ -1,14 +1,14 @@
 // The ordinary accidents that must not destroy finished work.
 import { describe, expect, test } from 'vitest';
-import { blocksContract } from '../../../kernel/protocol/contracts/blocks.ts';
-import { resourcesContract } from '../../../kernel/protocol/contracts/resources.ts';
-import { memoryStorage } from '../../../kernel/memory-storage.ts';
-import type { DenyEntry } from '../../../kernel/protocol/operator/deny-list.ts';
+import { blocksContract } from '../../../protocol/contracts/blocks.ts';
+import { resourcesContract } from '../../../protocol/contracts/resources.ts';
+import { memoryStorage } from '../../../platform/memory-storage.ts';
+import type { DenyEntry } from '../../../protocol/operator/deny-list.ts';
 import { FakeOperatorClient, signedList } from '../../../kernel/testing/fake-operator.ts';
 import { seededRandom } from '../../../kernel/testing/seeded-random.ts';
 import { TestNetwork, tripled, tripleIn, type Tab } from '../testing/test-network.ts';
 import type { Job } from '../../api/types.ts';
-import { failure, FaultError } from '../../../kernel/lib/outcome.ts';
+import { failure, FaultError } from '../../../lib/outcome.ts';
 import { serviceCatalogue } from '../../../kernel/service-catalogue.ts';
 import { ledgerService } from '../../../kernel/services/ledger/service.ts';
 import { createLull } from '../lull.ts';

@@ -1,13 +1,13 @@
 // A private network gets a new key, and only its store node takes the data along.
 import { expect, test } from 'vitest';
-import { networkIdOf } from '../../../kernel/lib/identity/network-key-derivation.ts';
+import { networkIdOf } from '../../../lib/identity/network-key-derivation.ts';
 import {
   createRotatableKey,
   isReplaced,
   keyFingerprintOf,
   networkNameOf,
   rotateKey,
-} from '../../../kernel/lib/identity/rotatable-key.ts';
+} from '../../../lib/identity/rotatable-key.ts';
 import { testDigest } from '../../../kernel/testing/test-crypto.ts';
 import { TestNetwork, tripled, tripleIn } from '../testing/test-network.ts';
 

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { leafBytes } from '../../../kernel/limits.ts';
-import type { Digest } from '../../../kernel/platform.ts';
+import { leafBytes } from '../../../protocol/limits.ts';
+import type { Digest } from '../../../platform/ports.ts';
 import { testDigest } from '../../../kernel/testing/test-crypto.ts';
 import { TestNetwork } from '../testing/test-network.ts';
 

@@ -1,9 +1,9 @@
 // A started run goes on, and is not repeated, whatever happens to other tabs or to its group.
 import { describe, expect, test } from 'vitest';
-import { recordId, type JobId } from '../../../kernel/lib/ids.ts';
-import { unwrap } from '../../../kernel/lib/outcome.ts';
-import { executorContract } from '../../../kernel/protocol/contracts/executor.ts';
-import { queueContract } from '../../../kernel/protocol/contracts/queue.ts';
+import { recordId, type JobId } from '../../../lib/ids.ts';
+import { unwrap } from '../../../lib/outcome.ts';
+import { executorContract } from '../../../protocol/contracts/executor.ts';
+import { queueContract } from '../../../protocol/contracts/queue.ts';
 import { TestNetwork, tripled, tripleIn, type Tab } from '../testing/test-network.ts';
 import type { JobSpec } from '../../api/types.ts';
 

@@ -1,12 +1,12 @@
 // Tests statements of jobs that are gone, read by peers that never had those jobs.
 import { expect, test } from 'vitest';
 import { sized } from '../../../../e2e/harness/soak-size.ts';
-import { ledgerContract } from '../../../kernel/protocol/contracts/ledger.ts';
-import { encodeWire } from '../../../kernel/lib/encoding/wire-codec.ts';
-import { jobId } from '../../../kernel/lib/ids.ts';
-import { unwrap } from '../../../kernel/lib/outcome.ts';
-import { usageContract, type Statement } from '../../../kernel/protocol/contracts/usage.ts';
-import { ratesSchema, type Billing } from '../../../kernel/protocol/operator/price-schema.ts';
+import { ledgerContract } from '../../../protocol/contracts/ledger.ts';
+import { encodeWire } from '../../../lib/encoding/wire-codec.ts';
+import { jobId } from '../../../lib/ids.ts';
+import { unwrap } from '../../../lib/outcome.ts';
+import { usageContract, type Statement } from '../../../protocol/contracts/usage.ts';
+import { ratesSchema, type Billing } from '../../../protocol/operator/price-schema.ts';
 import { testSigner } from '../../../kernel/testing/test-crypto.ts';
 import * as v from 'valibot';
 import { usageCsv, usageNotesOf } from '../../api/statement-format.ts';

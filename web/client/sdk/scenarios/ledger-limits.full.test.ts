@@ -2,13 +2,13 @@
 import { expect, test, vi } from 'vitest';
 import { soakTest } from '../../../../e2e/harness/soak-test.ts';
 import { sized } from '../../../../e2e/harness/soak-size.ts';
-import { jobId } from '../../../kernel/lib/ids.ts';
-import { unwrap } from '../../../kernel/lib/outcome.ts';
-import { actorsPerJobMax, eventsPerJobMax } from '../../../kernel/limits.ts';
+import { jobId } from '../../../lib/ids.ts';
+import { unwrap } from '../../../lib/outcome.ts';
+import { actorsPerJobMax, eventsPerJobMax } from '../../../protocol/limits.ts';
 import { TestNetwork, tripled, tripleIn, type Tab } from '../testing/test-network.ts';
 
 vi.setConfig({ testTimeout: 300_000 });
-vi.mock('../../../kernel/limits.ts', async (original) => ({
+vi.mock('../../../protocol/limits.ts', async (original) => ({
   ...(await original<object>()),
   eventsPerJobMax: 200,
   eventsPerIdentityMax: 100,

@@ -1,16 +1,16 @@
 // States that are too large for frequent uploads are saved in the donor's own store, and used when
 // that donor returns.
 import { describe, expect, test } from 'vitest';
-import { queueContract } from '../../../kernel/protocol/contracts/queue.ts';
-import { jobId, objectId, recordId } from '../../../kernel/lib/ids.ts';
-import { failure, success, unwrap } from '../../../kernel/lib/outcome.ts';
-import type { Sandbox, Storage, WriteOp } from '../../../kernel/platform.ts';
-import { isLocalState } from '../../../kernel/protocol/checkpoints/checkpoint.ts';
-import { blocksContract } from '../../../kernel/protocol/contracts/blocks.ts';
-import { networkContract } from '../../../kernel/protocol/contracts/network.ts';
-import { resourcesContract, type Limits } from '../../../kernel/protocol/contracts/resources.ts';
-import { schedulerContract } from '../../../kernel/protocol/contracts/scheduler.ts';
-import type { JobManifest } from '../../../kernel/protocol/jobs/job-manifest.ts';
+import { queueContract } from '../../../protocol/contracts/queue.ts';
+import { jobId, objectId, recordId } from '../../../lib/ids.ts';
+import { failure, success, unwrap } from '../../../lib/outcome.ts';
+import type { Sandbox, Storage, WriteOp } from '../../../platform/ports.ts';
+import { isLocalState } from '../../../protocol/checkpoints/checkpoint.ts';
+import { blocksContract } from '../../../protocol/contracts/blocks.ts';
+import { networkContract } from '../../../protocol/contracts/network.ts';
+import { resourcesContract, type Limits } from '../../../protocol/contracts/resources.ts';
+import { schedulerContract } from '../../../protocol/contracts/scheduler.ts';
+import type { JobManifest } from '../../../protocol/jobs/job-manifest.ts';
 import { chainResultOf, scriptedSandbox } from '../../../kernel/testing/scripted-sandbox.ts';
 import { TabClock } from '../../../kernel/testing/tab-clock.ts';
 import { TestNetwork, type Tab } from '../testing/test-network.ts';

@@ -1,6 +1,6 @@
 // One submitter and one donor at the ends of a line of 10 Mbit/s and 80 ms, in virtual time.
 import { expect, test } from 'vitest';
-import { memoryStorage } from '../../../kernel/memory-storage.ts';
+import { memoryStorage } from '../../../platform/memory-storage.ts';
 import type { Scripted } from '../../../kernel/testing/scripted-sandbox.ts';
 import { seededRandom } from '../../../kernel/testing/seeded-random.ts';
 import { TestNetwork } from '../testing/test-network.ts';

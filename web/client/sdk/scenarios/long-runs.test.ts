@@ -2,7 +2,7 @@
 import { expect, test } from 'vitest';
 import { soakTest } from '../../../../e2e/harness/soak-test.ts';
 import { scriptedSandbox } from '../../../kernel/testing/scripted-sandbox.ts';
-import type { Sandbox } from '../../../kernel/platform.ts';
+import type { Sandbox } from '../../../platform/ports.ts';
 import { TestNetwork, tripled } from '../testing/test-network.ts';
 
 const longMs = 900_000;

@@ -1,9 +1,9 @@
 // A user who does not donate has their machine compute one job of their own.
 import { expect, test } from 'vitest';
-import { resourcesContract } from '../../../kernel/protocol/contracts/resources.ts';
-import { jobId } from '../../../kernel/lib/ids.ts';
-import { unwrap } from '../../../kernel/lib/outcome.ts';
-import type { Storage } from '../../../kernel/platform.ts';
+import { resourcesContract } from '../../../protocol/contracts/resources.ts';
+import { jobId } from '../../../lib/ids.ts';
+import { unwrap } from '../../../lib/outcome.ts';
+import type { Storage } from '../../../platform/ports.ts';
 import type { Job } from '../../api/types.ts';
 import { TestNetwork, tripled, tripleIn, type Tab } from '../testing/test-network.ts';
 

@@ -1,6 +1,6 @@
 // In a browser, transactions and messages are most of what a short part costs.
 import { expect, test } from 'vitest';
-import type { Storage } from '../../../kernel/platform.ts';
+import type { Storage } from '../../../platform/ports.ts';
 import { TestNetwork, tripled, tripleIn } from '../testing/test-network.ts';
 
 test('a part costs three tabs at most 15 transactions and 34 messages', async () => {

@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
-import { unwrap } from '../../../kernel/lib/outcome.ts';
-import { blocksContract } from '../../../kernel/protocol/contracts/blocks.ts';
-import { groupsContract } from '../../../kernel/protocol/contracts/groups.ts';
-import { ledgerContract } from '../../../kernel/protocol/contracts/ledger.ts';
+import { unwrap } from '../../../lib/outcome.ts';
+import { blocksContract } from '../../../protocol/contracts/blocks.ts';
+import { groupsContract } from '../../../protocol/contracts/groups.ts';
+import { ledgerContract } from '../../../protocol/contracts/ledger.ts';
 import { TestNetwork, tripled, tripleIn, type Tab } from '../testing/test-network.ts';
 
 const text = 'kept somewhere\n'.repeat(10_000);

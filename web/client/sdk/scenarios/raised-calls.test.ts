@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { jobId } from '../../../kernel/lib/ids.ts';
+import { jobId } from '../../../lib/ids.ts';
 import type { Job, JobSpec } from '../../api/types.ts';
 import { TestNetwork } from '../testing/test-network.ts';
 

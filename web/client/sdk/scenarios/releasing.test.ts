@@ -1,10 +1,10 @@
 import { expect, test } from 'vitest';
-import { jobId } from '../../../kernel/lib/ids.ts';
-import { unwrap } from '../../../kernel/lib/outcome.ts';
-import { memoryStorage } from '../../../kernel/memory-storage.ts';
-import { blocksContract } from '../../../kernel/protocol/contracts/blocks.ts';
-import { ledgerContract } from '../../../kernel/protocol/contracts/ledger.ts';
-import { isEvictable } from '../../../kernel/protocol/objects/retention.ts';
+import { jobId } from '../../../lib/ids.ts';
+import { unwrap } from '../../../lib/outcome.ts';
+import { memoryStorage } from '../../../platform/memory-storage.ts';
+import { blocksContract } from '../../../protocol/contracts/blocks.ts';
+import { ledgerContract } from '../../../protocol/contracts/ledger.ts';
+import { isEvictable } from '../../../protocol/objects/retention.ts';
 import { seededRandom } from '../../../kernel/testing/seeded-random.ts';
 import { lullOf } from '../testing/lull-of.ts';
 import { TestNetwork, tripled, tripleIn } from '../testing/test-network.ts';

@@ -1,7 +1,7 @@
 // Reruns the failed items of a job with other code.
 import { expect, test } from 'vitest';
-import { ledgerContract } from '../../../kernel/protocol/contracts/ledger.ts';
-import { unwrap } from '../../../kernel/lib/outcome.ts';
+import { ledgerContract } from '../../../protocol/contracts/ledger.ts';
+import { unwrap } from '../../../lib/outcome.ts';
 import type { Inputs, Job, Lull } from '../../api/types.ts';
 import { evaluatingSandbox } from '../testing/evaluating-sandbox.ts';
 import { TestNetwork } from '../testing/test-network.ts';

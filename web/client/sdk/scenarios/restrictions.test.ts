@@ -1,10 +1,10 @@
 // The operator's access list and code policy, through the public API, on full kernels with a
 // virtual clock.
 import { expect, test } from 'vitest';
-import { unwrap } from '../../../kernel/lib/outcome.ts';
-import type { AccessList } from '../../../kernel/protocol/operator/access-list.ts';
-import type { CodePolicy } from '../../../kernel/protocol/operator/code-policy.ts';
-import { abuseContract } from '../../../kernel/protocol/contracts/abuse.ts';
+import { unwrap } from '../../../lib/outcome.ts';
+import type { AccessList } from '../../../protocol/operator/access-list.ts';
+import type { CodePolicy } from '../../../protocol/operator/code-policy.ts';
+import { abuseContract } from '../../../protocol/contracts/abuse.ts';
 import { listSandbox, type ListSandbox } from '../../../kernel/testing/list-app-sandbox.ts';
 import {
   FakeOperatorClient,

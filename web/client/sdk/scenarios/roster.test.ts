@@ -1,12 +1,12 @@
 // Checks that the roster shows every machine of every group as it describes itself, and that tabs
 // report only while somebody looks.
 import { expect, test } from 'vitest';
-import { namesContract } from '../../../kernel/protocol/contracts/names.ts';
-import { resourcesContract } from '../../../kernel/protocol/contracts/resources.ts';
-import { trackerContract } from '../../../kernel/protocol/contracts/tracker.ts';
-import { membershipContract } from '../../../kernel/protocol/contracts/membership.ts';
-import { unwrap } from '../../../kernel/lib/outcome.ts';
-import { watchLeaseMs } from '../../../kernel/protocol/contracts/roster-listing.ts';
+import { namesContract } from '../../../protocol/contracts/names.ts';
+import { resourcesContract } from '../../../protocol/contracts/resources.ts';
+import { trackerContract } from '../../../protocol/contracts/tracker.ts';
+import { membershipContract } from '../../../protocol/contracts/membership.ts';
+import { unwrap } from '../../../lib/outcome.ts';
+import { watchLeaseMs } from '../../../protocol/contracts/roster-listing.ts';
 import { ReportCipher } from '../../../kernel/services/roster/report-cipher.ts';
 import { crowdReport } from '../../../kernel/testing/roster-crowd.ts';
 import { seededRandom } from '../../../kernel/testing/seeded-random.ts';

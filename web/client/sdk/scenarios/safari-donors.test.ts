@@ -1,8 +1,8 @@
 // Tests donors in Safari, whose stack is small, and who may run only JavaScript, on full kernels.
 import { expect, test } from 'vitest';
-import { stackOverflow } from '../../../kernel/lib/jobs/interpreter-crash.ts';
-import type { WebKitSupport } from '../../../kernel/protocol/donors/offer.ts';
-import type { Sandbox } from '../../../kernel/platform.ts';
+import { stackOverflow } from '../../../protocol/jobs/interpreter-crash.ts';
+import type { WebKitSupport } from '../../../protocol/donors/offer.ts';
+import type { Sandbox } from '../../../platform/ports.ts';
 import { scriptedSandbox, type Scripted } from '../../../kernel/testing/scripted-sandbox.ts';
 import { TestNetwork, tripled, tripleIn } from '../testing/test-network.ts';
 

@@ -1,6 +1,6 @@
 // Two tabs of one browser: the first leads the store, and the second has only its memory.
 import { expect, test } from 'vitest';
-import { memoryStorage } from '../../../kernel/memory-storage.ts';
+import { memoryStorage } from '../../../platform/memory-storage.ts';
 import { seededRandom } from '../../../kernel/testing/seeded-random.ts';
 import { TestNetwork, tripled, tripleIn } from '../testing/test-network.ts';
 

@@ -4,9 +4,9 @@ import { localSettings } from '../../../data/values/local-settings.ts';
 import {
   reduceSemanticsOf,
   semanticsOf,
-} from '../../../kernel/protocol/sandbox/clock-and-seed-semantics.ts';
-import type { Semantics } from '../../../kernel/protocol/sandbox/sandbox-types.ts';
-import { jobId } from '../../../kernel/lib/ids.ts';
+} from '../../../protocol/sandbox/clock-and-seed-semantics.ts';
+import type { Semantics } from '../../../protocol/sandbox/sandbox-types.ts';
+import { jobId } from '../../../lib/ids.ts';
 import { scriptedSandbox } from '../../../kernel/testing/scripted-sandbox.ts';
 import { TestGroup } from '../../../kernel/testing/test-group.ts';
 import { checkSpec } from '../spec/validate-spec.ts';

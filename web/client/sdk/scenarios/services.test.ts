@@ -1,8 +1,8 @@
 // Users list, request and register services by their URIs.
 import { describe, expect, test } from 'vitest';
-import { blocksContract } from '../../../kernel/protocol/contracts/blocks.ts';
-import type { Contract } from '../../../kernel/protocol/contract.ts';
-import type { Bus } from '../../../kernel/service.ts';
+import { blocksContract } from '../../../protocol/contracts/blocks.ts';
+import type { Contract } from '../../../protocol/contract.ts';
+import type { Bus } from '../../../platform/service.ts';
 import { FakeOperatorClient, signedList } from '../../../kernel/testing/fake-operator.ts';
 import type { RequestVerb } from '../../api/types.ts';
 import type { LullError } from '../errors.ts';
@@ -55,7 +55,7 @@ test('the same code uses this tab, a member and a peer of another group', async 
 test("every other operation is refused, also in the caller's own tab", async () => {
   const { net, ada, donor, send } = await open();
   const modules = import.meta.glob<Record<string, Contract>>(
-    ['../../../kernel/protocol/contracts/*.ts', '!**/*.test.ts'],
+    ['../../../protocol/contracts/*.ts', '!**/*.test.ts'],
     { eager: true },
   );
   const operations = Object.values(modules)

@@ -1,10 +1,10 @@
 import { expect, test } from 'vitest';
-import { sharedFilesMax } from '../../../kernel/limits.ts';
-import { unwrap } from '../../../kernel/lib/outcome.ts';
-import { decodeWire } from '../../../kernel/lib/encoding/wire-codec.ts';
-import { ledgerContract } from '../../../kernel/protocol/contracts/ledger.ts';
-import type { JobManifest, SharedFile } from '../../../kernel/protocol/jobs/job-manifest.ts';
-import type { JobId } from '../../../kernel/lib/ids.ts';
+import { sharedFilesMax } from '../../../protocol/limits.ts';
+import { unwrap } from '../../../lib/outcome.ts';
+import { decodeWire } from '../../../lib/encoding/wire-codec.ts';
+import { ledgerContract } from '../../../protocol/contracts/ledger.ts';
+import type { JobManifest, SharedFile } from '../../../protocol/jobs/job-manifest.ts';
+import type { JobId } from '../../../lib/ids.ts';
 import { TestNetwork } from '../testing/test-network.ts';
 import type { JobSpec } from '../../api/types.ts';
 

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import type { OutdatedCause } from '../../../kernel/lib/jobs/activity.ts';
+import type { OutdatedCause } from '../../../protocol/jobs/activity.ts';
 import { deferred } from '../lib/deferred.ts';
 import { lullOf } from '../testing/lull-of.ts';
 import { TestNetwork } from '../testing/test-network.ts';

@@ -1,8 +1,8 @@
 // The first picture, on a busy machine whose disk takes long for each transaction.
 import { expect, test } from 'vitest';
-import { resourcesContract } from '../../../kernel/protocol/contracts/resources.ts';
-import { jobId } from '../../../kernel/lib/ids.ts';
-import type { Storage } from '../../../kernel/platform.ts';
+import { resourcesContract } from '../../../protocol/contracts/resources.ts';
+import { jobId } from '../../../lib/ids.ts';
+import type { Storage } from '../../../platform/ports.ts';
 import { TestNetwork } from '../testing/test-network.ts';
 
 const [tiles, tileMs] = [96, 70];

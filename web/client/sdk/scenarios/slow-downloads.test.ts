@@ -1,9 +1,9 @@
 // Tests donors that need minutes for a job's runtime or files, on full kernels.
 import { expect, test, vi } from 'vitest';
-import { executorContract } from '../../../kernel/protocol/contracts/executor.ts';
-import { pack } from '../../../kernel/lib/bytes/packed-list.ts';
-import { success, unwrap, type Outcome } from '../../../kernel/lib/outcome.ts';
-import { encodeValue } from '../../../kernel/lib/encoding/value-codec.ts';
+import { executorContract } from '../../../protocol/contracts/executor.ts';
+import { pack } from '../../../lib/bytes/packed-list.ts';
+import { success, unwrap, type Outcome } from '../../../lib/outcome.ts';
+import { encodeValue } from '../../../lib/encoding/value-codec.ts';
 import { scriptedSandbox } from '../../../kernel/testing/scripted-sandbox.ts';
 import { SharedUplink } from '../../../kernel/testing/shared-uplink.ts';
 import { PackedValues, runReduceStep } from '../results/reduce-step.ts';

@@ -1,10 +1,10 @@
 import { expect, test } from 'vitest';
-import { unwrap } from '../../../kernel/lib/outcome.ts';
-import { groupStatsOf } from '../../../kernel/protocol/contracts/census.ts';
-import { ledgerContract } from '../../../kernel/protocol/contracts/ledger.ts';
-import { membershipContract } from '../../../kernel/protocol/contracts/membership.ts';
+import { unwrap } from '../../../lib/outcome.ts';
+import { groupStatsOf } from '../../../protocol/contracts/census.ts';
+import { ledgerContract } from '../../../protocol/contracts/ledger.ts';
+import { membershipContract } from '../../../protocol/contracts/membership.ts';
 import { TestNetwork, tripled, tripleIn, type Tab } from '../testing/test-network.ts';
-import { isWaitingFor } from '../../../kernel/lib/jobs/activity.ts';
+import { isWaitingFor } from '../../../protocol/jobs/activity.ts';
 
 const text = 'kept overnight\n'.repeat(10_000);
 const open = (seed: string, size: number, itemMs = 10) =>

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { serviceCatalogue } from '../../../kernel/service-catalogue.ts';
-import { blocksContract } from '../../../kernel/protocol/contracts/blocks.ts';
-import { unwrap } from '../../../kernel/lib/outcome.ts';
+import { blocksContract } from '../../../protocol/contracts/blocks.ts';
+import { unwrap } from '../../../lib/outcome.ts';
 import { scriptedSandbox } from '../../../kernel/testing/scripted-sandbox.ts';
 import { SharedUplink } from '../../../kernel/testing/shared-uplink.ts';
 import type { StartOptions } from '../../../kernel/testing/test-group.ts';

@@ -1,10 +1,10 @@
 // A donor's daily limits on traffic. Full kernels on a virtual clock.
 import { expect, test } from 'vitest';
-import { ledgerContract } from '../../../kernel/protocol/contracts/ledger.ts';
-import { jobId } from '../../../kernel/lib/ids.ts';
-import { unwrap } from '../../../kernel/lib/outcome.ts';
-import { networkContract } from '../../../kernel/protocol/contracts/network.ts';
-import { resourcesContract } from '../../../kernel/protocol/contracts/resources.ts';
+import { ledgerContract } from '../../../protocol/contracts/ledger.ts';
+import { jobId } from '../../../lib/ids.ts';
+import { unwrap } from '../../../lib/outcome.ts';
+import { networkContract } from '../../../protocol/contracts/network.ts';
+import { resourcesContract } from '../../../protocol/contracts/resources.ts';
 import { seededRandom } from '../../../kernel/testing/seeded-random.ts';
 import { hostTestApp } from '../testing/hosted-app.ts';
 import { TestNetwork, tripled, tripleIn, type Tab } from '../testing/test-network.ts';

@@ -1,6 +1,6 @@
 // The end of a job, on donors of different speeds.
 import { expect, test } from 'vitest';
-import { nameOf } from '../../../kernel/lib/identity/generated-names.ts';
+import { nameOf } from '../../../lib/identity/generated-names.ts';
 import { TestNetwork, tripled } from '../testing/test-network.ts';
 
 /** A submitter, and a donor for each of these item times. */

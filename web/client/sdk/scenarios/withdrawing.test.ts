@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { ledgerContract } from '../../../kernel/protocol/contracts/ledger.ts';
-import { jobId } from '../../../kernel/lib/ids.ts';
+import { ledgerContract } from '../../../protocol/contracts/ledger.ts';
+import { jobId } from '../../../lib/ids.ts';
 import type { Result } from '../../api/types.ts';
 import { lullOf } from '../testing/lull-of.ts';
 import { TestNetwork, tripleIn } from '../testing/test-network.ts';

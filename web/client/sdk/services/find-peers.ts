@@ -1,11 +1,11 @@
 // Lists the peers of the whole network, by asking one member of each group.
-import { trackerContract } from '../../../kernel/protocol/contracts/tracker.ts';
-import { GroupCaller } from '../../../kernel/group-caller.ts';
-import { forEachConcurrently } from '../../../kernel/lib/async/for-each-concurrently.ts';
-import { nameOf } from '../../../kernel/lib/identity/generated-names.ts';
-import type { GroupId, PeerId } from '../../../kernel/lib/ids.ts';
-import { workKey } from '../../../kernel/protocol/contracts/dormancy.ts';
-import type { Bus } from '../../../kernel/service.ts';
+import { trackerContract } from '../../../protocol/contracts/tracker.ts';
+import { GroupCaller } from '../../../platform/requests/group-caller.ts';
+import { forEachConcurrently } from '../../../lib/async/for-each-concurrently.ts';
+import { nameOf } from '../../../lib/identity/generated-names.ts';
+import type { GroupId, PeerId } from '../../../lib/ids.ts';
+import { workKey } from '../../../protocol/contracts/dormancy.ts';
+import type { Bus } from '../../../platform/service.ts';
 import type { FoundPeer } from '../../api/types.ts';
 import { wakeTabs } from '../host/waking-bus.ts';
 

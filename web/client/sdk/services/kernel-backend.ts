@@ -1,16 +1,16 @@
 // The backend of the services API on this page's kernel.
-import { networkContract } from '../../../kernel/protocol/contracts/network.ts';
-import { trackerContract } from '../../../kernel/protocol/contracts/tracker.ts';
-import { isPeerId, peerId } from '../../../kernel/lib/ids.ts';
-import { FaultError } from '../../../kernel/lib/outcome.ts';
-import { userRequestTimeoutMs } from '../../../kernel/limits.ts';
-import type { Clock } from '../../../kernel/platform.ts';
-import type { RequestOf } from '../../../kernel/protocol/contract.ts';
-import { peerKey } from '../../../kernel/protocol/contracts/dormancy.ts';
-import { kernelContract, type UserListener } from '../../../kernel/protocol/contracts/kernel.ts';
-import { makeUri, parseUri } from '../../../kernel/protocol/transport/uri.ts';
-import { Semaphore } from '../../../kernel/runtime/semaphore.ts';
-import type { Bus } from '../../../kernel/service.ts';
+import { networkContract } from '../../../protocol/contracts/network.ts';
+import { trackerContract } from '../../../protocol/contracts/tracker.ts';
+import { isPeerId, peerId } from '../../../lib/ids.ts';
+import { FaultError } from '../../../lib/outcome.ts';
+import { userRequestTimeoutMs } from '../../../protocol/limits.ts';
+import type { Clock } from '../../../platform/ports.ts';
+import type { RequestOf } from '../../../protocol/contract.ts';
+import { peerKey } from '../../../protocol/contracts/dormancy.ts';
+import { kernelContract, type UserListener } from '../../../protocol/contracts/kernel.ts';
+import { makeUri, parseUri } from '../../../protocol/transport/uri.ts';
+import { Semaphore } from '../../../platform/runtime/semaphore.ts';
+import type { Bus } from '../../../platform/service.ts';
 import { valueOf } from '../errors.ts';
 import type { KernelHost } from '../host/kernel-host.ts';
 import { wakeTabs } from '../host/waking-bus.ts';

@@ -1,8 +1,8 @@
 // Implements lull.roster(): the figures that the Network page shows.
-import { rosterContract } from '../../../kernel/protocol/contracts/roster.ts';
-import { groupNameOf } from '../../../kernel/lib/identity/generated-names.ts';
-import { groupId, isHex32 } from '../../../kernel/lib/ids.ts';
-import type { Bus } from '../../../kernel/service.ts';
+import { rosterContract } from '../../../protocol/contracts/roster.ts';
+import { groupNameOf } from '../../../lib/identity/generated-names.ts';
+import { groupId, isHex32 } from '../../../lib/ids.ts';
+import type { Bus } from '../../../platform/service.ts';
 import type { Roster } from '../../api/types.ts';
 import { badInput, valueOf } from '../errors.ts';
 

@@ -1,8 +1,8 @@
 // What the services API needs from a kernel, which is in this page or behind a port. Values are
 // encoded here.
-import type { PublicResources, UserRequest } from '../../../kernel/protocol/contracts/kernel.ts';
-import type { Answer } from '../../../kernel/protocol/transport/message.ts';
-import type { RequestVerb } from '../../../kernel/protocol/transport/request-verbs.ts';
+import type { PublicResources, UserRequest } from '../../../protocol/contracts/kernel.ts';
+import type { Answer } from '../../../protocol/transport/message.ts';
+import type { RequestVerb } from '../../../protocol/transport/request-verbs.ts';
 import type { RegisteredService, Services } from '../../api/service-types.ts';
 
 /** The codes with which a handler may fail. Other codes mean that the request failed on its way. */

@@ -1,23 +1,20 @@
 // The services API, on either backend: checks arguments, queues requests and runs handlers.
 // /sdk.js includes this file.
-import { isPeerId } from '../../../kernel/lib/ids.ts';
+import { isPeerId } from '../../../lib/ids.ts';
 import {
   callTimeoutMsMax,
   resourcesPerServiceMax,
   userRequestTimeoutMs,
-} from '../../../kernel/limits.ts';
-import type { PublicResources } from '../../../kernel/protocol/contracts/kernel.ts';
-import {
-  requestVerbs,
-  type RequestVerb,
-} from '../../../kernel/protocol/transport/request-verbs.ts';
+} from '../../../protocol/limits.ts';
+import type { PublicResources } from '../../../protocol/contracts/kernel.ts';
+import { requestVerbs, type RequestVerb } from '../../../protocol/transport/request-verbs.ts';
 import {
   makeUri,
   parseUri,
   resourceNamePattern,
   serviceNamePattern,
-} from '../../../kernel/protocol/transport/uri.ts';
-import type { Semaphore } from '../../../kernel/runtime/semaphore.ts';
+} from '../../../protocol/transport/uri.ts';
+import type { Semaphore } from '../../../platform/runtime/semaphore.ts';
 import type { Lull, ServiceHandlers, Services } from '../../api/types.ts';
 import { checkOptions } from '../argument-checks.ts';
 import { badInput, messageOf, throwIfAborted, unlessAborted } from '../errors.ts';

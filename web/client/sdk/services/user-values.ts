@@ -1,7 +1,7 @@
 // The values of requests and replies. They are encoded at once, even within one tab, so that a
 // service behaves the same wherever its caller is, and a queued value cannot change.
-import { decodeUnconverted, encodeWithFiles } from '../../../kernel/lib/encoding/value-codec.ts';
-import { userValueBytesMax } from '../../../kernel/limits.ts';
+import { decodeUnconverted, encodeWithFiles } from '../../../lib/encoding/value-codec.ts';
+import { userValueBytesMax } from '../../../protocol/limits.ts';
 import { cannotSend, LullError, messageOf } from '../errors.ts';
 
 /** Encodes a value, which errors call `subject`. @throws LullError 'too-large', 'bad-input' */

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import type { LayerSpec } from '../../api/layer-spec.ts';
-import { ledgerContract } from '../../../kernel/protocol/contracts/ledger.ts';
+import { ledgerContract } from '../../../protocol/contracts/ledger.ts';
 import { TestGroup } from '../../../kernel/testing/test-group.ts';
 import { withResolvedLayers } from './resolve-layers.ts';
 import { lullOf } from '../testing/lull-of.ts';

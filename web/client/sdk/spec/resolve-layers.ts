@@ -3,16 +3,16 @@
 // set, so any release can run one that has no module.
 import * as v from 'valibot';
 import { explainLayers, layerSpecsSchema, type LayerSpec } from '../../api/layer-spec.ts';
-import { modulePathsOf, type Layer } from '../../../kernel/lib/jobs/syscall-layer-types.ts';
+import { modulePathsOf, type Layer } from '../../../protocol/jobs/syscall-layer-types.ts';
 import {
   sharedFilesOf,
   type JobManifest,
   type SharedFile,
-} from '../../../kernel/protocol/jobs/job-manifest.ts';
-import type { AppManifest } from '../../../kernel/protocol/app-schemas.ts';
-import { refusalOfLayers } from '../../../kernel/protocol/jobs/validate-layer-modules.ts';
-import { layersMax, moduleBytesMax } from '../../../kernel/protocol/jobs/layers.ts';
-import type { Bus } from '../../../kernel/service.ts';
+} from '../../../protocol/jobs/job-manifest.ts';
+import type { AppManifest } from '../../../protocol/app-schemas.ts';
+import { refusalOfLayers } from '../../../protocol/jobs/validate-layer-modules.ts';
+import { layersMax, moduleBytesMax } from '../../../protocol/jobs/layers.ts';
+import type { Bus } from '../../../platform/service.ts';
 import { badInput } from '../errors.ts';
 import { isObjectRef } from '../inputs/list-shared-files.ts';
 import { blobOf, getObject, objectIdOf, fetchObjectManifest } from '../storage/put-get-objects.ts';

@@ -1,5 +1,5 @@
 // Converts the arguments of `map`, `run` and `submit` to a `JobSpec`.
-import { jobNameCharsMax } from '../../../kernel/limits.ts';
+import { jobNameCharsMax } from '../../../protocol/limits.ts';
 import { moduleFileOf } from '../functions/module-file.ts';
 import { moduleSourceOf } from '../functions/serialize-function.ts';
 import { checkOptions } from '../argument-checks.ts';

@@ -1,10 +1,10 @@
 // Implements job.findings() and app.findings(): fetches anomalies and formats a message for each.
-import type { JobId } from '../../../kernel/lib/ids.ts';
-import { nameOf } from '../../../kernel/lib/identity/generated-names.ts';
-import { schedulerContract } from '../../../kernel/protocol/contracts/scheduler.ts';
-import { usageContract } from '../../../kernel/protocol/contracts/usage.ts';
-import type { Range } from '../../../kernel/protocol/schemas.ts';
-import type { Bus } from '../../../kernel/service.ts';
+import type { JobId } from '../../../lib/ids.ts';
+import { nameOf } from '../../../lib/identity/generated-names.ts';
+import { schedulerContract } from '../../../protocol/contracts/scheduler.ts';
+import { usageContract } from '../../../protocol/contracts/usage.ts';
+import type { Range } from '../../../protocol/schemas.ts';
+import type { Bus } from '../../../platform/service.ts';
 import { valueOf } from '../errors.ts';
 import type { Finding } from '../../api/usage-types.ts';
 

@@ -1,7 +1,7 @@
-import { namesContract } from '../../../kernel/protocol/contracts/names.ts';
-import { rosterContract } from '../../../kernel/protocol/contracts/roster.ts';
-import { evictOldest } from '../../../kernel/lib/collections/evict-oldest.ts';
-import type { Bus, Self } from '../../../kernel/service.ts';
+import { namesContract } from '../../../protocol/contracts/names.ts';
+import { rosterContract } from '../../../protocol/contracts/roster.ts';
+import { evictOldest } from '../../../lib/collections/evict-oldest.ts';
+import type { Bus, Self } from '../../../platform/service.ts';
 
 /**
  * The identities that have been looked up. Reading the roster makes other tabs report, so it is

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { identityId } from '../../../kernel/lib/ids.ts';
-import { nameOf } from '../../../kernel/lib/identity/generated-names.ts';
+import { identityId } from '../../../lib/ids.ts';
+import { nameOf } from '../../../lib/identity/generated-names.ts';
 import { itemHistoriesOf } from './item-history.ts';
 
 test('lists the time that each donor spent on an item in its latest round', () => {

@@ -1,10 +1,7 @@
 // Derives from checkpoints which donors have computed each unfinished item, and for how long. Pure.
-import { nameOf } from '../../../kernel/lib/identity/generated-names.ts';
-import {
-  computeTimeByDonor,
-  type Checkpoint,
-} from '../../../kernel/protocol/checkpoints/checkpoint.ts';
-import { ancestryOf } from '../../../kernel/protocol/checkpoints/run-ancestry.ts';
+import { nameOf } from '../../../lib/identity/generated-names.ts';
+import { computeTimeByDonor, type Checkpoint } from '../../../protocol/checkpoints/checkpoint.ts';
+import { ancestryOf } from '../../../protocol/checkpoints/run-ancestry.ts';
 import type { ItemHistory } from '../../api/types.ts';
 
 export function itemHistoriesOf(

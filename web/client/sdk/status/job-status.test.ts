@@ -1,7 +1,7 @@
 // The status that a user sees for a waiting job, on full kernels.
 import { expect, it } from 'vitest';
-import { unwrap } from '../../../kernel/lib/outcome.ts';
-import { resourcesContract, type Limits } from '../../../kernel/protocol/contracts/resources.ts';
+import { unwrap } from '../../../lib/outcome.ts';
+import { resourcesContract, type Limits } from '../../../protocol/contracts/resources.ts';
 import { TestGroup } from '../../../kernel/testing/test-group.ts';
 import { lullOf } from '../testing/lull-of.ts';
 

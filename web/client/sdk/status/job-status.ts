@@ -1,22 +1,22 @@
 // Implements job.status(): queries every member of this page's group for what it is doing for the
 // job.
-import type { JobId } from '../../../kernel/lib/ids.ts';
-import { nameOf } from '../../../kernel/lib/identity/generated-names.ts';
-import { jobItemsMax } from '../../../kernel/limits.ts';
-import type { ReplyOf } from '../../../kernel/protocol/contract.ts';
-import type { Member } from '../../../kernel/protocol/contracts/membership.ts';
-import { queueContract } from '../../../kernel/protocol/contracts/queue.ts';
-import { schedulerContract } from '../../../kernel/protocol/contracts/scheduler.ts';
+import type { JobId } from '../../../lib/ids.ts';
+import { nameOf } from '../../../lib/identity/generated-names.ts';
+import { jobItemsMax } from '../../../protocol/limits.ts';
+import type { ReplyOf } from '../../../protocol/contract.ts';
+import type { Member } from '../../../protocol/contracts/membership.ts';
+import { queueContract } from '../../../protocol/contracts/queue.ts';
+import { schedulerContract } from '../../../protocol/contracts/scheduler.ts';
 import {
   constraintsOf,
   formatConstraints,
   exclusionMessage,
   type ExclusionCode,
-} from '../../../kernel/protocol/donors/job-exclusions.ts';
-import type { ReasonCode } from '../../../kernel/protocol/donors/idle-reasons.ts';
-import { describeDecision } from '../../../kernel/protocol/jobs/scheduling-decisions.ts';
-import type { Range } from '../../../kernel/protocol/schemas.ts';
-import type { Bus } from '../../../kernel/service.ts';
+} from '../../../protocol/donors/job-exclusions.ts';
+import type { ReasonCode } from '../../../protocol/donors/idle-reasons.ts';
+import { describeDecision } from '../../../protocol/jobs/scheduling-decisions.ts';
+import type { Range } from '../../../protocol/schemas.ts';
+import type { Bus } from '../../../platform/service.ts';
 import { valueOf } from '../errors.ts';
 import { itemHistoriesOf } from './item-history.ts';
 import type {

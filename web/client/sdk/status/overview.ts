@@ -1,23 +1,23 @@
 // Implements job.overview(): decided ranges from the ledger, and claimed ranges from the queue.
-import type { IdentityId } from '../../../kernel/lib/ids.ts';
-import { hasEnded } from '../../../kernel/lib/jobs/terminal-states.ts';
-import { undecidedCount } from '../../../kernel/lib/jobs/item-counts.ts';
-import { groupBy } from '../../../kernel/lib/collections/group-by.ts';
-import { nameOf } from '../../../kernel/lib/identity/generated-names.ts';
-import { union, type RangeList } from '../../../kernel/lib/collections/range-list.ts';
+import type { IdentityId } from '../../../lib/ids.ts';
+import { hasEnded } from '../../../protocol/jobs/terminal-states.ts';
+import { undecidedCount } from '../../../protocol/jobs/item-counts.ts';
+import { groupBy } from '../../../lib/collections/group-by.ts';
+import { nameOf } from '../../../lib/identity/generated-names.ts';
+import { union, type RangeList } from '../../../lib/collections/range-list.ts';
 import {
   ledgerContract,
   type DecidedSpan,
   type JobSummary,
-} from '../../../kernel/protocol/contracts/ledger.ts';
-import { usageContract, type Contributions } from '../../../kernel/protocol/contracts/usage.ts';
-import type { Findings } from '../../../kernel/protocol/jobs/votes.ts';
-import { queueContract } from '../../../kernel/protocol/contracts/queue.ts';
-import type { Bus } from '../../../kernel/service.ts';
+} from '../../../protocol/contracts/ledger.ts';
+import { usageContract, type Contributions } from '../../../protocol/contracts/usage.ts';
+import type { Findings } from '../../../protocol/jobs/votes.ts';
+import { queueContract } from '../../../protocol/contracts/queue.ts';
+import type { Bus } from '../../../platform/service.ts';
 import { valueOf } from '../errors.ts';
 import type { ResultReader } from '../results/result-reader.ts';
 import type { Overview, Span } from '../../api/types.ts';
-import { uncovered } from '../../../kernel/lib/collections/uncovered-ranges.ts';
+import { uncovered } from '../../../lib/collections/uncovered-ranges.ts';
 
 export const overviewSpansMax = 10_000;
 /** How long one call may read bundles. A caller that watches a running job polls again soon. */

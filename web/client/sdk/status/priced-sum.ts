@@ -4,10 +4,10 @@ import {
   resources,
   type Resource,
   type ResourceUsage,
-} from '../../../kernel/lib/usage/resource-usage.ts';
-import type { Statement } from '../../../kernel/protocol/contracts/usage.ts';
-import type { RateHistory, Rates } from '../../../kernel/protocol/operator/price-schema.ts';
-import type { UsageLine } from '../../../kernel/protocol/usage-schemas.ts';
+} from '../../../protocol/usage/resource-usage.ts';
+import type { Statement } from '../../../protocol/contracts/usage.ts';
+import type { RateHistory, Rates } from '../../../protocol/operator/price-schema.ts';
+import type { UsageLine } from '../../../protocol/usage-schemas.ts';
 import type { Amounts } from '../../api/usage-types.ts';
 
 const hourMs = 3_600_000;

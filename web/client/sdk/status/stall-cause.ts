@@ -1,14 +1,11 @@
 // Names the cause of a job's stall, from what its groups and the tracker report. Pure.
-import type { GroupId } from '../../../kernel/lib/ids.ts';
-import { groupNameOf } from '../../../kernel/lib/identity/generated-names.ts';
-import type { Census } from '../../../kernel/protocol/contracts/census.ts';
-import type { Obstacle } from '../../../kernel/protocol/contracts/network.ts';
-import { obstacleAdvice } from '../../../kernel/protocol/contracts/obstacle-advice.ts';
-import {
-  constraintsOf,
-  type ExclusionCode,
-} from '../../../kernel/protocol/donors/job-exclusions.ts';
-import type { MemoryShortfall, WaitCause } from '../../../kernel/lib/jobs/activity.ts';
+import type { GroupId } from '../../../lib/ids.ts';
+import { groupNameOf } from '../../../lib/identity/generated-names.ts';
+import type { Census } from '../../../protocol/contracts/census.ts';
+import type { Obstacle } from '../../../protocol/contracts/network.ts';
+import { obstacleAdvice } from '../../../protocol/contracts/obstacle-advice.ts';
+import { constraintsOf, type ExclusionCode } from '../../../protocol/donors/job-exclusions.ts';
+import type { MemoryShortfall, WaitCause } from '../../../protocol/jobs/activity.ts';
 
 export interface Voters {
   /** The most identities in one probed group that would run the job. */

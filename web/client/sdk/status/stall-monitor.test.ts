@@ -1,11 +1,11 @@
 import { expect, test } from 'vitest';
-import { groupNameOf } from '../../../kernel/lib/identity/generated-names.ts';
-import { failure, unwrap } from '../../../kernel/lib/outcome.ts';
-import { resourcesContract } from '../../../kernel/protocol/contracts/resources.ts';
+import { groupNameOf } from '../../../lib/identity/generated-names.ts';
+import { failure, unwrap } from '../../../lib/outcome.ts';
+import { resourcesContract } from '../../../protocol/contracts/resources.ts';
 import { TestGroup } from '../../../kernel/testing/test-group.ts';
 import { lullOf } from '../testing/lull-of.ts';
 import { TestNetwork, tripled, tripleIn } from '../testing/test-network.ts';
-import { isWaitingFor } from '../../../kernel/lib/jobs/activity.ts';
+import { isWaitingFor } from '../../../protocol/jobs/activity.ts';
 
 test('with full stores a job waits, says why, stops computing, and finishes once there is capacity', async () => {
   let runs = 0;

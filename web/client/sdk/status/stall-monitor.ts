@@ -1,16 +1,16 @@
 // Finds out why a job is stalled. Only the donors know why they do not run it, so the groups that
 // it depends on are probed.
 import { describeActivity } from '../../../data/text/describe-activity.ts';
-import { GroupCaller } from '../../../kernel/group-caller.ts';
-import type { GroupId, JobId } from '../../../kernel/lib/ids.ts';
-import { membershipContract } from '../../../kernel/protocol/contracts/membership.ts';
-import type { Census } from '../../../kernel/protocol/contracts/census.ts';
-import { networkContract, type Obstacle } from '../../../kernel/protocol/contracts/network.ts';
-import { ledgerContract, type JobSummary } from '../../../kernel/protocol/contracts/ledger.ts';
-import { schedulerContract } from '../../../kernel/protocol/contracts/scheduler.ts';
-import { trackerContract } from '../../../kernel/protocol/contracts/tracker.ts';
-import { isOwnMachine, isVoted, quorumOf } from '../../../kernel/protocol/jobs/job-manifest.ts';
-import type { Bus } from '../../../kernel/service.ts';
+import { GroupCaller } from '../../../platform/requests/group-caller.ts';
+import type { GroupId, JobId } from '../../../lib/ids.ts';
+import { membershipContract } from '../../../protocol/contracts/membership.ts';
+import type { Census } from '../../../protocol/contracts/census.ts';
+import { networkContract, type Obstacle } from '../../../protocol/contracts/network.ts';
+import { ledgerContract, type JobSummary } from '../../../protocol/contracts/ledger.ts';
+import { schedulerContract } from '../../../protocol/contracts/scheduler.ts';
+import { trackerContract } from '../../../protocol/contracts/tracker.ts';
+import { isOwnMachine, isVoted, quorumOf } from '../../../protocol/jobs/job-manifest.ts';
+import type { Bus } from '../../../platform/service.ts';
 import { exclusionOf, type MemberReply } from './job-status.ts';
 import { donates, isWilling, stallCause, type Voters } from './stall-cause.ts';
 import {
@@ -20,8 +20,8 @@ import {
   type MemoryShortfall,
   type OutdatedCause,
   type WaitCause,
-} from '../../../kernel/lib/jobs/activity.ts';
-import { undecidedCount } from '../../../kernel/lib/jobs/item-counts.ts';
+} from '../../../protocol/jobs/activity.ts';
+import { undecidedCount } from '../../../protocol/jobs/item-counts.ts';
 
 const probeEveryMs = 5_000;
 /** Long enough for other groups to be invited and to start. */

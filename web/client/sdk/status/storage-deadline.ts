@@ -1,7 +1,7 @@
 // Ends a reader's wait for a job that cannot store its results.
-import type { JobSummary } from '../../../kernel/protocol/contracts/ledger.ts';
+import type { JobSummary } from '../../../protocol/contracts/ledger.ts';
 import { LullError } from '../errors.ts';
-import { isWaitingFor } from '../../../kernel/lib/jobs/activity.ts';
+import { isWaitingFor } from '../../../protocol/jobs/activity.ts';
 import { describeActivity } from '../../../data/text/describe-activity.ts';
 
 /** A job has stalled for ten seconds before the cause is known. */

@@ -8,13 +8,13 @@ import {
 } from '../../../data/timing/job-records.ts';
 import { timeAccountOf } from '../../../data/timing/time-account.ts';
 import type { JobTiming } from '../../../data/timing/time-uses.ts';
-import { groupBy } from '../../../kernel/lib/collections/group-by.ts';
-import { hasEnded } from '../../../kernel/lib/jobs/terminal-states.ts';
-import type { LeaseChange } from '../../../kernel/protocol/contracts/ledger-shards.ts';
-import { ledgerContract, type JobSummary } from '../../../kernel/protocol/contracts/ledger.ts';
-import type { Bus } from '../../../kernel/service.ts';
+import { groupBy } from '../../../lib/collections/group-by.ts';
+import { hasEnded } from '../../../protocol/jobs/terminal-states.ts';
+import type { LeaseChange } from '../../../protocol/contracts/ledger-shards.ts';
+import { ledgerContract, type JobSummary } from '../../../protocol/contracts/ledger.ts';
+import type { Bus } from '../../../platform/service.ts';
 import { LullError, messageOf } from '../errors.ts';
-import { hasLocalWork } from '../../../kernel/lib/jobs/item-counts.ts';
+import { hasLocalWork } from '../../../protocol/jobs/item-counts.ts';
 
 /** Progress bars poll a job's status, and the account of a running job changes slowly. */
 const refreshMs = 5_000;

@@ -1,18 +1,18 @@
 // Statements and findings, on full kernels.
 import { expect, test } from 'vitest';
-import { bytesOfHex } from '../../../kernel/lib/bytes/bytes.ts';
-import type { JobId } from '../../../kernel/lib/ids.ts';
-import { nameOf } from '../../../kernel/lib/identity/generated-names.ts';
-import { unwrap } from '../../../kernel/lib/outcome.ts';
-import { teamFragment, teamMarkOf } from '../../../kernel/lib/identity/team-link-and-mark.ts';
-import { encodeValue } from '../../../kernel/lib/encoding/value-codec.ts';
-import { encodeWire } from '../../../kernel/lib/encoding/wire-codec.ts';
-import { leaseMs } from '../../../kernel/limits.ts';
-import { executorContract } from '../../../kernel/protocol/contracts/executor.ts';
-import { ledgerContract } from '../../../kernel/protocol/contracts/ledger.ts';
-import { resourcesContract } from '../../../kernel/protocol/contracts/resources.ts';
-import { schedulerContract } from '../../../kernel/protocol/contracts/scheduler.ts';
-import { flatBilling } from '../../../kernel/protocol/operator/price-schema.ts';
+import { bytesOfHex } from '../../../lib/bytes/bytes.ts';
+import type { JobId } from '../../../lib/ids.ts';
+import { nameOf } from '../../../lib/identity/generated-names.ts';
+import { unwrap } from '../../../lib/outcome.ts';
+import { teamFragment, teamMarkOf } from '../../../lib/identity/team-link-and-mark.ts';
+import { encodeValue } from '../../../lib/encoding/value-codec.ts';
+import { encodeWire } from '../../../lib/encoding/wire-codec.ts';
+import { leaseMs } from '../../../protocol/limits.ts';
+import { executorContract } from '../../../protocol/contracts/executor.ts';
+import { ledgerContract } from '../../../protocol/contracts/ledger.ts';
+import { resourcesContract } from '../../../protocol/contracts/resources.ts';
+import { schedulerContract } from '../../../protocol/contracts/scheduler.ts';
+import { flatBilling } from '../../../protocol/operator/price-schema.ts';
 import { TestGroup, type StartOptions, type TestPeer } from '../../../kernel/testing/test-group.ts';
 import { jobFindings } from './anomaly-findings.ts';
 import type { UsageOptions } from '../../api/usage-types.ts';
@@ -20,8 +20,8 @@ import { usageOf } from './usage.ts';
 import { listSandbox } from '../../../kernel/testing/list-app-sandbox.ts';
 import { hostTestApp } from '../testing/hosted-app.ts';
 import { lullOf } from '../testing/lull-of.ts';
-import { decodeEvent } from '../../../kernel/formats/signed-event.ts';
-import { clockJumpWaitMs } from '../../../kernel/limits.ts';
+import { decodeEvent } from '../../../protocol/formats/signed-event.ts';
+import { clockJumpWaitMs } from '../../../protocol/limits.ts';
 
 const rates = {
   unit: 'credits',

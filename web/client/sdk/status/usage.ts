@@ -1,19 +1,15 @@
 // Implements lull.usage(): aggregates the lines of usage statements, and prices them.
 import * as v from 'valibot';
-import { bytesOfHex } from '../../../kernel/lib/bytes/bytes.ts';
-import { jobId } from '../../../kernel/lib/ids.ts';
-import { nameOf } from '../../../kernel/lib/identity/generated-names.ts';
-import { parse } from '../../../kernel/lib/encoding/fast-validate.ts';
-import {
-  parseTeam,
-  teamMarkOf,
-  type Team,
-} from '../../../kernel/lib/identity/team-link-and-mark.ts';
-import { usageContract, type Statement } from '../../../kernel/protocol/contracts/usage.ts';
-import type { Billing } from '../../../kernel/protocol/operator/price-schema.ts';
-import { hashSchema, identityIdSchema, listOf } from '../../../kernel/protocol/schemas.ts';
-import type { UsageLine } from '../../../kernel/protocol/usage-schemas.ts';
-import type { Bus } from '../../../kernel/service.ts';
+import { bytesOfHex } from '../../../lib/bytes/bytes.ts';
+import { jobId } from '../../../lib/ids.ts';
+import { nameOf } from '../../../lib/identity/generated-names.ts';
+import { parse } from '../../../lib/encoding/fast-validate.ts';
+import { parseTeam, teamMarkOf, type Team } from '../../../lib/identity/team-link-and-mark.ts';
+import { usageContract, type Statement } from '../../../protocol/contracts/usage.ts';
+import type { Billing } from '../../../protocol/operator/price-schema.ts';
+import { hashSchema, identityIdSchema, listOf } from '../../../protocol/schemas.ts';
+import type { UsageLine } from '../../../protocol/usage-schemas.ts';
+import type { Bus } from '../../../platform/service.ts';
 import { badInput, LullError, valueOf } from '../errors.ts';
 import type { Usage, UsageOptions, UsageRow } from '../../api/usage-types.ts';
 import { checkOptions } from '../argument-checks.ts';

@@ -1,5 +1,5 @@
-import type { ObjectId } from '../../../kernel/lib/ids.ts';
-import type { Bus } from '../../../kernel/service.ts';
+import type { ObjectId } from '../../../lib/ids.ts';
+import type { Bus } from '../../../platform/service.ts';
 import {
   fetchObjectManifest,
   fetchSegment,

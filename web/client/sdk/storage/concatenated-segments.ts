@@ -1,5 +1,5 @@
 // Reads files one after another as the segments of one object, with bounded memory.
-import { segmentBytes } from '../../../kernel/limits.ts';
+import { segmentBytes } from '../../../protocol/limits.ts';
 
 export type Content = Blob | Uint8Array;
 

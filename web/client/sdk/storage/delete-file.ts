@@ -1,18 +1,18 @@
 // Implements lull.deleteFile().
-import { nameOf } from '../../../kernel/lib/identity/generated-names.ts';
-import type { IdentityId, ObjectId } from '../../../kernel/lib/ids.ts';
-import type { AppView } from '../../../kernel/protocol/contracts/apps.ts';
-import { findDeleter } from '../../../kernel/find-deleter.ts';
-import { loadHistory } from '../../../kernel/load-history.ts';
-import { ledgerContract } from '../../../kernel/protocol/contracts/ledger.ts';
-import { isFile } from '../../../kernel/protocol/objects/object-manifest.ts';
-import type { Bus } from '../../../kernel/service.ts';
+import { nameOf } from '../../../lib/identity/generated-names.ts';
+import type { IdentityId, ObjectId } from '../../../lib/ids.ts';
+import type { AppView } from '../../../protocol/contracts/apps.ts';
+import { findDeleter } from '../../../platform/requests/find-deleter.ts';
+import { loadHistory } from '../../../platform/requests/load-history.ts';
+import { ledgerContract } from '../../../protocol/contracts/ledger.ts';
+import { isFile } from '../../../protocol/objects/object-manifest.ts';
+import type { Bus } from '../../../platform/service.ts';
 import { LullError, valueOf } from '../errors.ts';
 import { findRetentionRecords, updateRetentionRecord } from '../release/retention-records.ts';
 import { fetchObjectManifest, objectIdOf } from './put-get-objects.ts';
 import { possibleFilesOf } from '../release/file-holds.ts';
-import { jobExpiry } from '../../../kernel/protocol/jobs/job-life.ts';
-import { expiryGraceMs } from '../../../kernel/limits.ts';
+import { jobExpiry } from '../../../protocol/jobs/job-life.ts';
+import { expiryGraceMs } from '../../../protocol/limits.ts';
 
 /** @throws LullError 'refused' unless it is an own file; 'conflict' if it is in use */
 export async function deleteFile(

@@ -1,8 +1,8 @@
 // Implements lull.storage().
-import { slowTransferMsMax } from '../../../kernel/limits.ts';
-import { blocksContract } from '../../../kernel/protocol/contracts/blocks.ts';
-import type { JobSummary } from '../../../kernel/protocol/contracts/ledger.ts';
-import type { Bus } from '../../../kernel/service.ts';
+import { slowTransferMsMax } from '../../../protocol/limits.ts';
+import { blocksContract } from '../../../protocol/contracts/blocks.ts';
+import type { JobSummary } from '../../../protocol/contracts/ledger.ts';
+import type { Bus } from '../../../platform/service.ts';
 import { valueOf } from '../errors.ts';
 import type { StorageUse } from '../../api/types.ts';
 

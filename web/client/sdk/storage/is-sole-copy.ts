@@ -1,8 +1,8 @@
-import { blocksContract } from '../../../kernel/protocol/contracts/blocks.ts';
-import { durabilityContract } from '../../../kernel/protocol/contracts/durability.ts';
-import type { ObjectId } from '../../../kernel/lib/ids.ts';
-import { slowTransferMsMax } from '../../../kernel/limits.ts';
-import type { Bus } from '../../../kernel/service.ts';
+import { blocksContract } from '../../../protocol/contracts/blocks.ts';
+import { durabilityContract } from '../../../protocol/contracts/durability.ts';
+import type { ObjectId } from '../../../lib/ids.ts';
+import { slowTransferMsMax } from '../../../protocol/limits.ts';
+import type { Bus } from '../../../platform/service.ts';
 
 /** Offers a file to other stores. False once one has it, or the file is deleted or has expired. */
 export async function isSoleCopy(bus: Bus, id: ObjectId): Promise<boolean> {

@@ -1,9 +1,9 @@
 // put and get on a fake kernel whose replies the test releases.
 import { describe, expect, it } from 'vitest';
-import { objectId } from '../../../kernel/lib/ids.ts';
-import { FaultError } from '../../../kernel/lib/outcome.ts';
-import { segmentBytes } from '../../../kernel/limits.ts';
-import { WithBuffers } from '../../../kernel/service.ts';
+import { objectId } from '../../../lib/ids.ts';
+import { FaultError } from '../../../lib/outcome.ts';
+import { segmentBytes } from '../../../protocol/limits.ts';
+import { WithBuffers } from '../../../platform/service.ts';
 import { getObject, getWindow, putObject, putWindow, segmentsPerBlob } from './put-get-objects.ts';
 import { testBus } from '../testing/test-bus.ts';
 

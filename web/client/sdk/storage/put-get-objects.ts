@@ -1,19 +1,19 @@
 // Uploads and downloads objects (lull.put and lull.get). Both stream in segments, so an upload
 // never holds a whole file in memory.
-import type { Bus } from '../../../kernel/service.ts';
-import { isHex64, objectId, type ObjectId } from '../../../kernel/lib/ids.ts';
-import { totalLength } from '../../../kernel/lib/bytes/buffer-list.ts';
+import type { Bus } from '../../../platform/service.ts';
+import { isHex64, objectId, type ObjectId } from '../../../lib/ids.ts';
+import { totalLength } from '../../../lib/bytes/buffer-list.ts';
 import {
   slowTransferMsMax,
   jobLifeMsDefault,
   objectSegmentsMax,
   segmentBytes,
   smallBytesMax,
-} from '../../../kernel/limits.ts';
-import { blocksContract } from '../../../kernel/protocol/contracts/blocks.ts';
-import type { ObjectManifest } from '../../../kernel/protocol/objects/object-manifest.ts';
-import type { JobTag } from '../../../kernel/protocol/objects/retention-record.ts';
-import { bytesIn } from '../../../kernel/lib/bytes/buffer-views.ts';
+} from '../../../protocol/limits.ts';
+import { blocksContract } from '../../../protocol/contracts/blocks.ts';
+import type { ObjectManifest } from '../../../protocol/objects/object-manifest.ts';
+import type { JobTag } from '../../../protocol/objects/retention-record.ts';
+import { bytesIn } from '../../../lib/bytes/buffer-views.ts';
 import { badInput, LullError, throwIfAborted, unlessAborted, valueOf } from '../errors.ts';
 import { checkOptions } from '../argument-checks.ts';
 import type { GetOptions, ObjectRef, PutOptions } from '../../api/types.ts';

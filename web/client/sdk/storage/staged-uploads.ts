@@ -1,10 +1,10 @@
 // The uploads of one submission. A large object is staged: `put` returns its id as soon as it is in
 // this tab's store, so that a job can start on it while it is still being sent.
-import type { PeerId } from '../../../kernel/lib/ids.ts';
-import { segmentBytes, slowTransferMsMax, smallBytesMax } from '../../../kernel/limits.ts';
-import type { Random } from '../../../kernel/platform.ts';
-import { blocksContract } from '../../../kernel/protocol/contracts/blocks.ts';
-import type { Bus } from '../../../kernel/service.ts';
+import type { PeerId } from '../../../lib/ids.ts';
+import { segmentBytes, slowTransferMsMax, smallBytesMax } from '../../../protocol/limits.ts';
+import type { Random } from '../../../platform/ports.ts';
+import { blocksContract } from '../../../protocol/contracts/blocks.ts';
+import type { Bus } from '../../../platform/service.ts';
 import { LullError, throwIfAborted, valueOf } from '../errors.ts';
 import {
   chained,

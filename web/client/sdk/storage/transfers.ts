@@ -1,7 +1,7 @@
 // Adds up a job's transfers in one direction. They may overlap, and the gaps between them do not
 // lower the rate.
-import type { Transfer } from '../../../kernel/lib/jobs/activity.ts';
-import { TransferMeter } from '../../../kernel/lib/jobs/transfer-meter.ts';
+import type { Transfer } from '../../../protocol/jobs/activity.ts';
+import { TransferMeter } from '../../../protocol/jobs/transfer-meter.ts';
 
 /** A shorter download would only make the job's activity flicker. */
 export const shownAfterMs = 1_000;

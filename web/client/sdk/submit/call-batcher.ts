@@ -2,9 +2,9 @@
 // a limited number of appends, so calls roll over to a new job before that limit.
 //
 // The jobs are transient, so a call waits for messages, never for the disk or a timer.
-import { estimateBytes } from '../../../kernel/lib/encoding/estimate-bytes.ts';
-import { appendsPerJobMax } from '../../../kernel/limits.ts';
-import type { Clock } from '../../../kernel/platform.ts';
+import { estimateBytes } from '../../../lib/encoding/estimate-bytes.ts';
+import { appendsPerJobMax } from '../../../protocol/limits.ts';
+import type { Clock } from '../../../platform/ports.ts';
 import type { ItemFailure, JobSpec, Lull } from '../../api/types.ts';
 import { abortedError, LullError } from '../errors.ts';
 import type { ModuleFile } from '../functions/module-file.ts';

@@ -1,6 +1,6 @@
 // One job of a wrapped function, and the calls that wait for its results.
-import { union } from '../../../kernel/lib/collections/range-list.ts';
-import type { Clock } from '../../../kernel/platform.ts';
+import { union } from '../../../lib/collections/range-list.ts';
+import type { Clock } from '../../../platform/ports.ts';
 import type { Job, Result } from '../../api/types.ts';
 import { CallReceipts } from '../release/call-receipts.ts';
 import { hintAtLogs } from '../results/log-hint.ts';

@@ -1,14 +1,14 @@
 // Maps the options `redundancy` and `compare` to manifest fields.
-import { mathFingerprint } from '../../../kernel/lib/verification/math-fingerprint.ts';
-import { loadHistory } from '../../../kernel/load-history.ts';
-import { ledgerContract } from '../../../kernel/protocol/contracts/ledger.ts';
+import { mathFingerprint } from '../../../protocol/verification/math-fingerprint.ts';
+import { loadHistory } from '../../../platform/requests/load-history.ts';
+import { ledgerContract } from '../../../protocol/contracts/ledger.ts';
 import {
   isStoppableWith,
   type Checking,
   type JobManifest,
   type SharedFile,
-} from '../../../kernel/protocol/jobs/job-manifest.ts';
-import type { Bus } from '../../../kernel/service.ts';
+} from '../../../protocol/jobs/job-manifest.ts';
+import type { Bus } from '../../../platform/service.ts';
 import type { JobSpec } from '../../api/types.ts';
 
 /** A program that could not be made stoppable has no intervals, so two donors compute all of it. */

@@ -1,14 +1,14 @@
 // Copies the input of an earlier job, or its unsuccessful items, into a new one. Items are copied
 // as they are stored, so nothing about them changes.
-import { indexSegments } from '../../../kernel/formats/rerun-indices.ts';
-import { countItems, intersect, union } from '../../../kernel/lib/collections/range-list.ts';
-import { RangeSet } from '../../../kernel/lib/collections/range-map.ts';
-import { encodeValue } from '../../../kernel/lib/encoding/value-codec.ts';
-import type { JobSummary } from '../../../kernel/protocol/contracts/ledger.ts';
-import type { InputBatch, Rerun } from '../../../kernel/protocol/jobs/job-manifest.ts';
-import { itemsType } from '../../../kernel/protocol/objects/object-manifest.ts';
-import type { Range } from '../../../kernel/protocol/schemas.ts';
-import type { Bus } from '../../../kernel/service.ts';
+import { indexSegments } from '../../../protocol/formats/rerun-indices.ts';
+import { countItems, intersect, union } from '../../../lib/collections/range-list.ts';
+import { RangeSet } from '../../../lib/collections/range-map.ts';
+import { encodeValue } from '../../../lib/encoding/value-codec.ts';
+import type { JobSummary } from '../../../protocol/contracts/ledger.ts';
+import type { InputBatch, Rerun } from '../../../protocol/jobs/job-manifest.ts';
+import { itemsType } from '../../../protocol/objects/object-manifest.ts';
+import type { Range } from '../../../protocol/schemas.ts';
+import type { Bus } from '../../../platform/service.ts';
 import type { EarlierInput } from '../../api/data.ts';
 import { badInput, LullError, messageOf } from '../errors.ts';
 import type { JobHandle } from '../jobs/job-handle.ts';

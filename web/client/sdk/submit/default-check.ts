@@ -1,5 +1,5 @@
 // Decides how a job without `redundancy` is checked. Every interface submits through here.
-import type { Checking, JobManifest } from '../../../kernel/protocol/jobs/job-manifest.ts';
+import type { Checking, JobManifest } from '../../../protocol/jobs/job-manifest.ts';
 import { defaultRedundancy } from '../../api/job-spec.ts';
 import type { JobSpec } from '../../api/types.ts';
 import type { KernelHost } from '../host/kernel-host.ts';

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { jobsInFlightPerIdentityMax } from '../../../kernel/limits.ts';
+import { jobsInFlightPerIdentityMax } from '../../../protocol/limits.ts';
 import { deferred } from '../lib/deferred.ts';
 import { JobQuota } from './job-quota.ts';
 import type { JobState } from '../../api/types.ts';

@@ -1,8 +1,8 @@
 // Enforces the limit on unfinished jobs, so that an excess job is refused before anything is
 // stored. The limit on all jobs is left to the ledger, which can make room.
-import { hasEnded } from '../../../kernel/lib/jobs/terminal-states.ts';
-import { jobsInFlightPerIdentityMax } from '../../../kernel/limits.ts';
-import { tooManyActiveJobsMessage } from '../../../kernel/protocol/jobs/quota-messages.ts';
+import { hasEnded } from '../../../protocol/jobs/terminal-states.ts';
+import { jobsInFlightPerIdentityMax } from '../../../protocol/limits.ts';
+import { tooManyActiveJobsMessage } from '../../../protocol/jobs/quota-messages.ts';
 import { LullError } from '../errors.ts';
 import type { JobState } from '../../api/types.ts';
 

@@ -3,7 +3,7 @@
 import { isResultsInput } from '../../api/data.ts';
 import { localSettings } from '../../../data/values/local-settings.ts';
 import { checkOptions } from '../argument-checks.ts';
-import type { Clock } from '../../../kernel/platform.ts';
+import type { Clock } from '../../../platform/ports.ts';
 import type { CommandResult, Job, JobSpec, Lull, RunOptions } from '../../api/types.ts';
 import { captureInputs, captureOptions } from '../inputs/capture-inputs.ts';
 import { InputFeed, isItemStream } from '../inputs/input-feed.ts';

@@ -1,12 +1,12 @@
 // Submits a job: validates, prepares, stores, announces and queues it, then waits until other peers
 // hold it. Donors start while large data is still being sent.
-import { waitAtMost } from '../../../kernel/lib/async/wait-at-most.ts';
-import type { JobId } from '../../../kernel/lib/ids.ts';
-import { hasEnded } from '../../../kernel/lib/jobs/terminal-states.ts';
-import { callTimeoutMs, jobsPublishEveryMs } from '../../../kernel/limits.ts';
-import { ledgerContract } from '../../../kernel/protocol/contracts/ledger.ts';
-import { schedulerContract } from '../../../kernel/protocol/contracts/scheduler.ts';
-import { retentionOf } from '../../../kernel/protocol/objects/retention.ts';
+import { waitAtMost } from '../../../lib/async/wait-at-most.ts';
+import type { JobId } from '../../../lib/ids.ts';
+import { hasEnded } from '../../../protocol/jobs/terminal-states.ts';
+import { callTimeoutMs, jobsPublishEveryMs } from '../../../protocol/limits.ts';
+import { ledgerContract } from '../../../protocol/contracts/ledger.ts';
+import { schedulerContract } from '../../../protocol/contracts/scheduler.ts';
+import { retentionOf } from '../../../protocol/objects/retention.ts';
 import { throwIfAborted, unlessAborted, valueOf } from '../errors.ts';
 import type { SharedFileInput } from '../inputs/list-shared-files.ts';
 import { hasJobHandle, withJobId } from '../inputs/capture-inputs.ts';

@@ -1,10 +1,10 @@
 // The uploads of a job that is being submitted. They are tagged with its nonce, so they can be
 // released even if it never gets an id.
-import { hexOf } from '../../../kernel/lib/bytes/bytes.ts';
-import type { JobId, ObjectId } from '../../../kernel/lib/ids.ts';
-import { blocksContract } from '../../../kernel/protocol/contracts/blocks.ts';
-import { itemsType } from '../../../kernel/protocol/objects/object-manifest.ts';
-import { jobTagOf } from '../../../kernel/protocol/objects/retention-record.ts';
+import { hexOf } from '../../../lib/bytes/bytes.ts';
+import type { JobId, ObjectId } from '../../../lib/ids.ts';
+import { blocksContract } from '../../../protocol/contracts/blocks.ts';
+import { itemsType } from '../../../protocol/objects/object-manifest.ts';
+import { jobTagOf } from '../../../protocol/objects/retention-record.ts';
 import type { KernelHost } from '../host/kernel-host.ts';
 import type { PutSource } from '../storage/put-get-objects.ts';
 import type { StagedUploads } from '../storage/staged-uploads.ts';

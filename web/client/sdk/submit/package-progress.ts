@@ -1,5 +1,5 @@
 // Shows why a job waits for its Python packages: for the site's download, and then for its own.
-import type { Transfer } from '../../../kernel/lib/jobs/activity.ts';
+import type { Transfer } from '../../../protocol/jobs/activity.ts';
 import type { KernelHost } from '../host/kernel-host.ts';
 import type { JobLifecycle } from '../jobs/job-lifecycle.ts';
 import type { PackageSources } from '../runtimes/python-packages.ts';

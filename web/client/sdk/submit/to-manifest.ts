@@ -5,12 +5,8 @@ import {
   itemMsDefault,
   jobItemsMax,
   manifestVersion,
-} from '../../../kernel/limits.ts';
-import type {
-  Checking,
-  JobManifest,
-  SharedFile,
-} from '../../../kernel/protocol/jobs/job-manifest.ts';
+} from '../../../protocol/limits.ts';
+import type { Checking, JobManifest, SharedFile } from '../../../protocol/jobs/job-manifest.ts';
 import { redundancyOf } from './checking-manifest-fields.ts';
 import type { ResolvedSpec } from '../spec/resolve-layers.ts';
 import type { JobSpec } from '../../api/types.ts';

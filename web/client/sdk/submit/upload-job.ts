@@ -1,9 +1,9 @@
 // Uploads a job's code, inputs and shared files, and builds the manifest that refers to them.
-import { encodeWithFiles } from '../../../kernel/lib/encoding/value-codec.ts';
-import { modulePathsOf } from '../../../kernel/lib/jobs/syscall-layer-types.ts';
-import { argsBytesMax, codeBytesMax } from '../../../kernel/limits.ts';
-import type { JobManifest } from '../../../kernel/protocol/jobs/job-manifest.ts';
-import { codeType } from '../../../kernel/protocol/objects/object-manifest.ts';
+import { encodeWithFiles } from '../../../lib/encoding/value-codec.ts';
+import { modulePathsOf } from '../../../protocol/jobs/syscall-layer-types.ts';
+import { argsBytesMax, codeBytesMax } from '../../../protocol/limits.ts';
+import type { JobManifest } from '../../../protocol/jobs/job-manifest.ts';
+import { codeType } from '../../../protocol/objects/object-manifest.ts';
 import { checkedExpiry } from '../argument-checks.ts';
 import { checkingFields } from './checking-manifest-fields.ts';
 import { badInput, cannotSend, LullError } from '../errors.ts';
@@ -27,7 +27,7 @@ import { runtimeOfFile } from '../../api/runtimes.ts';
 import type { ObjectRef } from '../../api/types.ts';
 import type { JobLifecycle } from '../jobs/job-lifecycle.ts';
 import { packageProgress } from './package-progress.ts';
-import type { ObjectId } from '../../../kernel/lib/ids.ts';
+import type { ObjectId } from '../../../lib/ids.ts';
 
 export interface JobUploadDeps {
   readonly host: KernelHost;

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { appendsPerJobMax } from '../../../kernel/limits.ts';
+import { appendsPerJobMax } from '../../../protocol/limits.ts';
 import { TestGroup } from '../../../kernel/testing/test-group.ts';
 import { deferred } from '../lib/deferred.ts';
 import { LullError } from '../errors.ts';

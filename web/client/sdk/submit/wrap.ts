@@ -1,5 +1,5 @@
 // Implements lull.wrap(): each call becomes an item of an open job, and resolves with its result.
-import type { Clock } from '../../../kernel/platform.ts';
+import type { Clock } from '../../../platform/ports.ts';
 import { badInput, ItemError, thrownErrorOf } from '../errors.ts';
 import { ModuleFile, moduleFileOf } from '../functions/module-file.ts';
 import { callsModuleSourceOf } from '../functions/serialize-function.ts';

@@ -1,9 +1,9 @@
 // Simulates one real kernel among scripted donors, in virtual time, and counts what the server
 // sends it.
-import { hexOf } from '../../../kernel/lib/bytes/bytes.ts';
-import { identityId, makePeerId, storeId } from '../../../kernel/lib/ids.ts';
-import { groupPeersMax } from '../../../kernel/limits.ts';
-import { Timer } from '../../../kernel/runtime/timer.ts';
+import { hexOf } from '../../../lib/bytes/bytes.ts';
+import { identityId, makePeerId, storeId } from '../../../lib/ids.ts';
+import { groupPeersMax } from '../../../protocol/limits.ts';
+import { Timer } from '../../../platform/runtime/timer.ts';
 import { deafListener } from '../../../kernel/services/membership/deaf-listener.ts';
 import { crowdReport, crowdStats } from '../../../kernel/testing/roster-crowd.ts';
 import { seededRandom } from '../../../kernel/testing/seeded-random.ts';

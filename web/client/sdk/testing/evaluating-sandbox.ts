@@ -14,16 +14,16 @@ import { runCheck } from '../../../../worker/sandbox/run-check.ts';
 import { SharedFiles } from '../../../../worker/sandbox/shared-file-reader.ts';
 import { callableOf } from '../../../data/text/code/task-passing.ts';
 import { decodeValue } from '../../../data/values/decode-value.ts';
-import { concatBytes } from '../../../kernel/lib/bytes/bytes.ts';
-import { encodePlain, encodeValue } from '../../../kernel/lib/encoding/value-codec.ts';
-import { filesIn, readFiles } from '../../../kernel/lib/encoding/file-values.ts';
-import { success, unwrap } from '../../../kernel/lib/outcome.ts';
-import type { Sandbox } from '../../../kernel/platform.ts';
+import { concatBytes } from '../../../lib/bytes/bytes.ts';
+import { encodePlain, encodeValue } from '../../../lib/encoding/value-codec.ts';
+import { filesIn, readFiles } from '../../../lib/encoding/file-values.ts';
+import { success, unwrap } from '../../../lib/outcome.ts';
+import type { Sandbox } from '../../../platform/ports.ts';
 import type {
   SandboxEvent,
   SandboxJob,
   SandboxSpan,
-} from '../../../kernel/protocol/sandbox/sandbox-types.ts';
+} from '../../../protocol/sandbox/sandbox-types.ts';
 import type { VirtualClock } from '../../../kernel/testing/virtual-clock.ts';
 
 type ItemFunction = (item: unknown, task: object) => unknown;

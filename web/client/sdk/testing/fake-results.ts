@@ -1,12 +1,12 @@
 // A fake ledger and result objects for one job over a range, for tests of result readers.
-import { hexOf } from '../../../kernel/lib/bytes/bytes.ts';
-import { objectId, type EventId, type ObjectId } from '../../../kernel/lib/ids.ts';
-import { pack, unpack } from '../../../kernel/lib/bytes/packed-list.ts';
-import { encodeResultBlob } from '../../../kernel/formats/result-blob-codec.ts';
-import { encodeValue } from '../../../kernel/lib/encoding/value-codec.ts';
-import type { DecidedSpan } from '../../../kernel/protocol/contracts/ledger.ts';
-import { acceptedSpansMax } from '../../../kernel/protocol/jobs/ledger-event.ts';
-import { WithBuffers } from '../../../kernel/service.ts';
+import { hexOf } from '../../../lib/bytes/bytes.ts';
+import { objectId, type EventId, type ObjectId } from '../../../lib/ids.ts';
+import { pack, unpack } from '../../../lib/bytes/packed-list.ts';
+import { encodeResultBlob } from '../../../protocol/formats/result-blob-codec.ts';
+import { encodeValue } from '../../../lib/encoding/value-codec.ts';
+import type { DecidedSpan } from '../../../protocol/contracts/ledger.ts';
+import { acceptedSpansMax } from '../../../protocol/jobs/ledger-event.ts';
+import { WithBuffers } from '../../../platform/service.ts';
 import {
   someActor,
   someEvent,

@@ -1,6 +1,6 @@
 // Items that stand for files, and a scripted program whose result depends on each of their bytes.
 import { crc32 } from 'node:zlib';
-import type { SandboxSpan } from '../../../kernel/protocol/sandbox/sandbox-types.ts';
+import type { SandboxSpan } from '../../../protocol/sandbox/sandbox-types.ts';
 import type { Scripted } from '../../../kernel/testing/scripted-sandbox.ts';
 import { decodeValue } from '../../../data/values/decode-value.ts';
 

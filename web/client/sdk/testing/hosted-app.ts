@@ -1,6 +1,6 @@
 // Test fixture: an app, its owner and some donors, as full kernels on a virtual clock.
 import { expect, onTestFinished } from 'vitest';
-import type { Clock } from '../../../kernel/platform.ts';
+import type { Clock } from '../../../platform/ports.ts';
 import { listSandbox } from '../../../kernel/testing/list-app-sandbox.ts';
 import { TestGroup, type StartOptions } from '../../../kernel/testing/test-group.ts';
 import type { HostOptions } from '../../api/app-types.ts';

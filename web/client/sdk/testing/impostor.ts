@@ -1,13 +1,13 @@
 // The services of a tab that claims to be the only keeper of an app, with the best log and a
 // certificate that it has signed itself.
-import { keeperStatement } from '../../../kernel/protocol/app-schemas.ts';
-import type { appsContract, AppAnnouncement } from '../../../kernel/protocol/contracts/apps.ts';
+import { keeperStatement } from '../../../protocol/app-schemas.ts';
+import type { appsContract, AppAnnouncement } from '../../../protocol/contracts/apps.ts';
 import {
   serviceCatalogue,
   type AnyServiceFactory,
   type ServiceCatalogue,
 } from '../../../kernel/service-catalogue.ts';
-import type { ServiceFactory } from '../../../kernel/service.ts';
+import type { ServiceFactory } from '../../../platform/service.ts';
 
 type Factory = ServiceFactory<typeof appsContract>;
 

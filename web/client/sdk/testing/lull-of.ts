@@ -2,9 +2,9 @@
 import { countLines } from '../../../../worker/codec/count-lines.ts';
 import { packPage } from '../../../../worker/codec/pack-item-pages.ts';
 import { packTable } from '../../../../worker/codec/pack-table-pages.ts';
-import type { LineScanState } from '../../../kernel/lib/encoding/line-count.ts';
-import type { Clock } from '../../../kernel/platform.ts';
-import type { Bus } from '../../../kernel/service.ts';
+import type { LineScanState } from '../../../lib/encoding/line-count.ts';
+import type { Clock } from '../../../platform/ports.ts';
+import type { Bus } from '../../../platform/service.ts';
 import { seededRandom } from '../../../kernel/testing/seeded-random.ts';
 import { testSigner } from '../../../kernel/testing/test-crypto.ts';
 import type { TestPeer } from '../../../kernel/testing/test-group.ts';

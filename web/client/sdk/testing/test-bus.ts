@@ -1,8 +1,8 @@
 // A stub bus with hand-written handlers, for replies that a real kernel would never give.
-import { identityId, makePeerId } from '../../../kernel/lib/ids.ts';
-import { failure, FaultError, success } from '../../../kernel/lib/outcome.ts';
-import type { Bus } from '../../../kernel/service.ts';
-import { WithBuffers } from '../../../kernel/service.ts';
+import { identityId, makePeerId } from '../../../lib/ids.ts';
+import { failure, FaultError, success } from '../../../lib/outcome.ts';
+import type { Bus } from '../../../platform/service.ts';
+import { WithBuffers } from '../../../platform/service.ts';
 
 export type TestBusHandlers = Record<string, (request: never) => unknown>;
 

@@ -1,7 +1,7 @@
 // Several groups of full kernels in virtual time, used through the public API.
-import type { GroupId } from '../../../kernel/lib/ids.ts';
-import { unwrap } from '../../../kernel/lib/outcome.ts';
-import { resourcesContract, type Limits } from '../../../kernel/protocol/contracts/resources.ts';
+import type { GroupId } from '../../../lib/ids.ts';
+import { unwrap } from '../../../lib/outcome.ts';
+import { resourcesContract, type Limits } from '../../../protocol/contracts/resources.ts';
 import type { Scripted } from '../../../kernel/testing/scripted-sandbox.ts';
 import { TestGroup, type StartOptions, type TestPeer } from '../../../kernel/testing/test-group.ts';
 import { wakingBus } from '../host/waking-bus.ts';

@@ -1,6 +1,6 @@
 // A sandbox whose code reads its first shared file while it loads, as a model's does.
-import type { Sandbox } from '../../../kernel/platform.ts';
-import { readBytesMax } from '../../../kernel/protocol/sandbox/frame-messages.ts';
+import type { Sandbox } from '../../../platform/ports.ts';
+import { readBytesMax } from '../../../protocol/sandbox/frame-messages.ts';
 
 export const withReadingLoad = (sandbox: Sandbox): Sandbox => ({
   ...sandbox,

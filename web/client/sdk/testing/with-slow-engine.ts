@@ -1,6 +1,6 @@
 // Gives a fake sandbox an engine that has to be downloaded first.
-import { success } from '../../../kernel/lib/outcome.ts';
-import type { Clock, Sandbox } from '../../../kernel/platform.ts';
+import { success } from '../../../lib/outcome.ts';
+import type { Clock, Sandbox } from '../../../platform/ports.ts';
 
 const totalBytes = 20 * 2 ** 20;
 

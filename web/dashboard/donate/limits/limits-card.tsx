@@ -1,6 +1,6 @@
 // The donor's limits. Each change is sent at once, and the kernel stores it.
-import type { ResourceState } from '../../../kernel/protocol/contracts/resources.ts';
-import { usableCores, workersPerTabMax } from '../../../kernel/protocol/contracts/usable-cores.ts';
+import type { ResourceState } from '../../../protocol/contracts/resources.ts';
+import { usableCores, workersPerTabMax } from '../../../protocol/contracts/usable-cores.ts';
 import { Notice } from '../../shell/shell.tsx';
 import { bytes, plural, formatWholeSeconds } from '../../../data/text/format.ts';
 import { Checkbox } from '../../components/form-fields.tsx';

@@ -1,5 +1,5 @@
 // Helpers for editing the donation schedule: one span of hours on chosen days.
-import type { Hours } from '../../../kernel/protocol/contracts/resources.ts';
+import type { Hours } from '../../../protocol/contracts/resources.ts';
 
 /** Monday first; `day` is the schedule's number for it. */
 export const weekdays = [

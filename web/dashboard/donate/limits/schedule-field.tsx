@@ -1,5 +1,5 @@
 import { useState } from 'react';
-import type { Hours } from '../../../kernel/protocol/contracts/resources.ts';
+import type { Hours } from '../../../protocol/contracts/resources.ts';
 import { Checkbox } from '../../components/form-fields.tsx';
 import {
   weekdays,

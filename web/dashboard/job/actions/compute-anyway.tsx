@@ -1,8 +1,8 @@
 // Has this machine compute one of the user's own jobs at once, whether or not they donate, until
 // the job ends or they stop it.
-import { jobId } from '../../../kernel/lib/ids.ts';
-import type { ResourceState } from '../../../kernel/protocol/contracts/resources.ts';
-import { isOverridableReason } from '../../../kernel/protocol/donors/idle-reasons.ts';
+import { jobId } from '../../../lib/ids.ts';
+import type { ResourceState } from '../../../protocol/contracts/resources.ts';
+import { isOverridableReason } from '../../../protocol/donors/idle-reasons.ts';
 import { useCommand, useDeps, useJobSummary, useSnapshot } from '../../shell/deps.ts';
 import { Link } from '../../shell/router.tsx';
 

@@ -1,5 +1,5 @@
 import type { Job } from '../../../client/api/types.ts';
-import { hasEnded } from '../../../kernel/lib/jobs/terminal-states.ts';
+import { hasEnded } from '../../../protocol/jobs/terminal-states.ts';
 import { useJobSummary } from '../../shell/deps.ts';
 import { navigate } from '../../shell/router.tsx';
 import { isJobOfCalls } from '../calls.ts';

@@ -1,5 +1,5 @@
 import type { Job } from '../../../client/api/types.ts';
-import { jobLifeMsDefault, jobLifeMsMax } from '../../../kernel/limits.ts';
+import { jobLifeMsDefault, jobLifeMsMax } from '../../../protocol/limits.ts';
 import { useCommand } from '../../shell/deps.ts';
 import { useWallClock } from '../../shell/use-wall-clock.ts';
 

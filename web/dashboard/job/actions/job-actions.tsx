@@ -1,8 +1,8 @@
 // The buttons at the top of a job's page: pause, resume, cancel, download, and the "More" menu.
 import { useCallback, useEffect, useRef, useState } from 'react';
 import { takesOption } from '../../../client/api/runtimes.ts';
-import { hasEnded } from '../../../kernel/lib/jobs/terminal-states.ts';
-import { type JobManifest } from '../../../kernel/protocol/jobs/job-manifest.ts';
+import { hasEnded } from '../../../protocol/jobs/terminal-states.ts';
+import { type JobManifest } from '../../../protocol/jobs/job-manifest.ts';
 import type { Job } from '../../../client/api/types.ts';
 import { ConfirmButton } from '../../components/confirm-button.tsx';
 import { ConfirmDialog } from '../../components/confirm-dialog.tsx';

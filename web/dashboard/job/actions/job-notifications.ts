@@ -1,8 +1,8 @@
 // Notifies the user when a job ends, fails or stalls.
 import { serviceWorkers, sessionStorageIfAllowed } from '../../../adapters/storage/site-data.ts';
 import { describeAlert, headlineOf, JobAlerts } from '../../../client/api/job-alerts.ts';
-import { hasEnded } from '../../../kernel/lib/jobs/terminal-states.ts';
-import type { JobSummary } from '../../../kernel/protocol/contracts/ledger.ts';
+import { hasEnded } from '../../../protocol/jobs/terminal-states.ts';
+import type { JobSummary } from '../../../protocol/contracts/ledger.ts';
 import { displayStatusOf } from '../../components/display-state.ts';
 import { inPageTerms } from '../../formatting/page-terms.ts';
 import type { DashboardDeps } from '../../shell/deps.ts';

@@ -1,6 +1,6 @@
 import { useState } from 'react';
 import type { Job } from '../../../client/api/types.ts';
-import { hasEnded } from '../../../kernel/lib/jobs/terminal-states.ts';
+import { hasEnded } from '../../../protocol/jobs/terminal-states.ts';
 import { useCommand, useJobSummary } from '../../shell/deps.ts';
 
 const priorities = [

@@ -1,6 +1,6 @@
 import type { Job } from '../../../client/api/types.ts';
-import { hasEnded } from '../../../kernel/lib/jobs/terminal-states.ts';
-import type { JobSummary } from '../../../kernel/protocol/contracts/ledger.ts';
+import { hasEnded } from '../../../protocol/jobs/terminal-states.ts';
+import type { JobSummary } from '../../../protocol/contracts/ledger.ts';
 import { navigate } from '../../shell/router.tsx';
 import { hasReleasedResults, isJobOfCalls } from '../calls.ts';
 

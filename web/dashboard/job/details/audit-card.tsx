@@ -1,6 +1,6 @@
-import { auditSampleSize } from '../../../kernel/lib/verification/audit-sample.ts';
-import type { JobSummary } from '../../../kernel/protocol/contracts/ledger.ts';
-import { wrongMaxOf } from '../../../kernel/protocol/jobs/job-manifest.ts';
+import { auditSampleSize } from '../../../protocol/verification/audit-sample.ts';
+import type { JobSummary } from '../../../protocol/contracts/ledger.ts';
+import { wrongMaxOf } from '../../../protocol/jobs/job-manifest.ts';
 import type { Overview } from '../../../client/api/types.ts';
 import { PeerName } from '../../components/widgets.tsx';
 import { count, plural } from '../../../data/text/format.ts';

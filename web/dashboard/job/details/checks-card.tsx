@@ -1,5 +1,5 @@
-import { intervalsMax } from '../../../kernel/limits.ts';
-import type { JobManifest } from '../../../kernel/protocol/jobs/job-manifest.ts';
+import { intervalsMax } from '../../../protocol/limits.ts';
+import type { JobManifest } from '../../../protocol/jobs/job-manifest.ts';
 import type { Job, Overview } from '../../../client/api/types.ts';
 import { PeerName } from '../../components/widgets.tsx';
 import { useJobSummary } from '../../shell/deps.ts';

@@ -2,7 +2,7 @@
 import { isDescribedError, type DescribedError } from '../../../client/api/failures.ts';
 import type { ItemFailure, Result } from '../../../client/api/types.ts';
 import { formatInline } from '../../../data/text/format.ts';
-import { groupBy } from '../../../kernel/lib/collections/group-by.ts';
+import { groupBy } from '../../../lib/collections/group-by.ts';
 import { inPageTerms } from '../../formatting/page-terms.ts';
 
 export type FailedResult = Extract<Result, { error: unknown }>;

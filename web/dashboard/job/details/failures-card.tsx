@@ -9,7 +9,7 @@ import { count, plural, formatInline } from '../../../data/text/format.ts';
 import { failedRanges } from '../../../client/api/decided-ranges.ts';
 import { EditAndRerun } from '../actions/edit-and-rerun.tsx';
 import { failureGroups, type FailedResult, type FailureGroup } from './failure-groups.ts';
-import { subtract } from '../../../kernel/lib/collections/range-list.ts';
+import { subtract } from '../../../lib/collections/range-list.ts';
 
 /** The maximum number of failed items that are fetched for grouping. */
 const examinedMax = 1_000;

@@ -1,5 +1,5 @@
 import { useState } from 'react';
-import { hasEnded } from '../../../kernel/lib/jobs/terminal-states.ts';
+import { hasEnded } from '../../../protocol/jobs/terminal-states.ts';
 import type { Job } from '../../../client/api/types.ts';
 import { CollapsibleCard } from '../../components/collapsible-card.tsx';
 import { FilterField } from '../../components/filter-field.tsx';

@@ -1,6 +1,6 @@
 import { useState } from 'react';
-import { defaultRuntime, type Runtime } from '../../../kernel/lib/jobs/runtimes.ts';
-import type { JobSummary } from '../../../kernel/protocol/contracts/ledger.ts';
+import { defaultRuntime, type Runtime } from '../../../protocol/jobs/runtimes.ts';
+import type { JobSummary } from '../../../protocol/contracts/ledger.ts';
 import type { Job } from '../../../client/api/types.ts';
 import { CodeText } from '../../components/code-text.tsx';
 import { JobCode } from '../../components/job-code.tsx';

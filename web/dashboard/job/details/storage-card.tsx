@@ -14,7 +14,7 @@ import { identityLossWarning } from '../../data/storage-messages.ts';
 import { useDeps, useJobSummary } from '../../shell/deps.ts';
 import { Link } from '../../shell/router.tsx';
 import { formatResultHealth } from '../../sources/result-health.ts';
-import { expiryOf, retentionOf } from '../../../kernel/protocol/objects/retention.ts';
+import { expiryOf, retentionOf } from '../../../protocol/objects/retention.ts';
 import { formatDay } from '../../formatting/date-time.ts';
 import { hasReleasedResults } from '../calls.ts';
 import { ExtendButton } from '../actions/extend-button.tsx';

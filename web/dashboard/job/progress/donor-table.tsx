@@ -1,5 +1,5 @@
 import type { Overview } from '../../../client/api/types.ts';
-import type { Roster } from '../../../kernel/protocol/contracts/roster.ts';
+import type { Roster } from '../../../protocol/contracts/roster.ts';
 import { PeerName } from '../../components/widgets.tsx';
 import { TableHead } from '../../components/table-head.tsx';
 import { useRoster } from '../../shell/use-roster.ts';

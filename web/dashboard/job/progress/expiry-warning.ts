@@ -1,6 +1,6 @@
 // Tells an owner that an unfinished job may not be stored until its end. Pure.
-import type { JobSummary } from '../../../kernel/protocol/contracts/ledger.ts';
-import { extendsItself, jobExpiry } from '../../../kernel/protocol/jobs/job-life.ts';
+import type { JobSummary } from '../../../protocol/contracts/ledger.ts';
+import { extendsItself, jobExpiry } from '../../../protocol/jobs/job-life.ts';
 import { formatDay } from '../../formatting/date-time.ts';
 
 /** Undefined while the job's date lies ahead, and its estimated end does not exceed that. */

@@ -1,4 +1,4 @@
-import { hasEnded } from '../../../kernel/lib/jobs/terminal-states.ts';
+import { hasEnded } from '../../../protocol/jobs/terminal-states.ts';
 import type { Job, Overview } from '../../../client/api/types.ts';
 import { count, percent, plural, formatTimeLeft } from '../../../data/text/format.ts';
 import { useJobSummary, useSnapshot } from '../../shell/deps.ts';
@@ -12,7 +12,7 @@ import {
   hasLocalWork,
   totalCount,
   undecidedCount,
-} from '../../../kernel/lib/jobs/item-counts.ts';
+} from '../../../protocol/jobs/item-counts.ts';
 
 /** `idle`: no donor is working on the job, whatever claims are on record. */
 export function ProgressCard({

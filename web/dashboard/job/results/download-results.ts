@@ -1,7 +1,7 @@
 // Downloads a job's results or logs as a file.
 import type { Job, Result } from '../../../client/api/types.ts';
-import { estimateBytes } from '../../../kernel/lib/encoding/estimate-bytes.ts';
-import type { JobManifest } from '../../../kernel/protocol/jobs/job-manifest.ts';
+import { estimateBytes } from '../../../lib/encoding/estimate-bytes.ts';
+import type { JobManifest } from '../../../protocol/jobs/job-manifest.ts';
 import type { DecidedRows } from '../../../client/api/decided-ranges.ts';
 import { pairedRows } from '../../../data/text/csv/paired-rows.ts';
 import { ResultColumns, type TableRow } from '../../../data/text/csv/result-columns.ts';
@@ -24,7 +24,7 @@ import { save } from '../../downloads/save-blob.ts';
 import { plural } from '../../../data/text/format.ts';
 import { finishedResults, resultsAround } from '../../../client/api/finished-results.ts';
 import { userMessageOf } from '../../shell/deps.ts';
-import { TransferMeter } from '../../../kernel/lib/jobs/transfer-meter.ts';
+import { TransferMeter } from '../../../protocol/jobs/transfer-meter.ts';
 import { describeActivity } from '../../../data/text/describe-activity.ts';
 import { areKeptFiles, splitEffects } from '../../../data/values/python/calls.ts';
 

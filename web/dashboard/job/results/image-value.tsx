@@ -1,6 +1,6 @@
 import { useEffect, useState } from 'react';
-import { bytesIn } from '../../../kernel/lib/bytes/buffer-views.ts';
-import { fileBytes, isFile, isPicture } from '../../../kernel/lib/encoding/file-values.ts';
+import { bytesIn } from '../../../lib/bytes/buffer-views.ts';
+import { fileBytes, isFile, isPicture } from '../../../lib/encoding/file-values.ts';
 import { imageTypeOf } from '../../downloads/zip-entries.ts';
 import { tileOf } from '../../charts/result-shapes.ts';
 import { BitmapFigure } from '../../charts/figures.tsx';

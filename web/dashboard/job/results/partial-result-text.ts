@@ -2,7 +2,7 @@
 import type { Job } from '../../../client/api/types.ts';
 import type { Gap, PartialResult } from '../../../client/sdk/jobs/partial-reduce.ts';
 import { bytes, count, plural } from '../../../data/text/format.ts';
-import { sharedFilesOf, type JobManifest } from '../../../kernel/protocol/jobs/job-manifest.ts';
+import { sharedFilesOf, type JobManifest } from '../../../protocol/jobs/job-manifest.ts';
 import { pythonDownloadMB } from '../../formatting/python-download.ts';
 
 const notableBytes = 5 * 1024 * 1024;

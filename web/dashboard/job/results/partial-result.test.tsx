@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { TestNetwork } from '../../../client/sdk/testing/test-network.ts';
-import type { JobManifest } from '../../../kernel/protocol/jobs/job-manifest.ts';
+import type { JobManifest } from '../../../protocol/jobs/job-manifest.ts';
 import { scriptedSandbox, type Scripted } from '../../../kernel/testing/scripted-sandbox.ts';
 import { openPage } from '../../testing/test-page.ts';
 import { describeDownload, describePartial } from './partial-result-text.ts';

@@ -3,7 +3,7 @@ import { useEffect, useRef, useState } from 'react';
 import type { Job } from '../../../client/api/types.ts';
 import type { PartialResult } from '../../../client/sdk/jobs/partial-reduce.ts';
 import { count, plural } from '../../../data/text/format.ts';
-import { hasEnded } from '../../../kernel/lib/jobs/terminal-states.ts';
+import { hasEnded } from '../../../protocol/jobs/terminal-states.ts';
 import { IsPartialContext } from '../../charts/figure-saving.ts';
 import { Steady } from '../../components/steady.tsx';
 import { userMessageOf, useDeps } from '../../shell/deps.ts';

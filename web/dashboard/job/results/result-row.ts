@@ -1,7 +1,7 @@
 // A row of the results table: whole, as it was read, and shortened, as the page keeps it.
 import type { Result } from '../../../client/api/types.ts';
-import { isNumericArray } from '../../../kernel/lib/bytes/buffer-views.ts';
-import { isFile, isPicture } from '../../../kernel/lib/encoding/file-values.ts';
+import { isNumericArray } from '../../../lib/bytes/buffer-views.ts';
+import { isFile, isPicture } from '../../../lib/encoding/file-values.ts';
 import { shownInputOf, type Fields } from '../../../data/text/csv/input-fields.ts';
 import type { TableResult, TableRow } from '../../../data/text/csv/result-columns.ts';
 import { unknownInput } from '../../../data/text/csv/missing-result.ts';

@@ -2,16 +2,16 @@
 // store, and it reads from the job only what one of them demands.
 import type { Job, Progress, Result, Span } from '../../../client/api/types.ts';
 import { decidedRanges } from '../../../client/api/decided-ranges.ts';
-import { evictOldest } from '../../../kernel/lib/collections/evict-oldest.ts';
+import { evictOldest } from '../../../lib/collections/evict-oldest.ts';
 import {
   countItems,
   subtract,
   union,
   type RangeList,
-} from '../../../kernel/lib/collections/range-list.ts';
-import { RangeSet } from '../../../kernel/lib/collections/range-map.ts';
-import { estimateBytes } from '../../../kernel/lib/encoding/estimate-bytes.ts';
-import { isFile } from '../../../kernel/lib/encoding/file-values.ts';
+} from '../../../lib/collections/range-list.ts';
+import { RangeSet } from '../../../lib/collections/range-map.ts';
+import { estimateBytes } from '../../../lib/encoding/estimate-bytes.ts';
+import { isFile } from '../../../lib/encoding/file-values.ts';
 import type { TableLayout } from '../../../data/text/csv/result-columns.ts';
 import { TimeSlicer } from '../../shell/time-slices.ts';
 import { resultRowOf, RowShortener, tableRowOf, type ShortRow } from './result-row.ts';

@@ -1,7 +1,7 @@
 import { useRef, useState, type KeyboardEvent } from 'react';
-import { countItems } from '../../../kernel/lib/collections/range-list.ts';
-import { nameOf } from '../../../kernel/lib/identity/generated-names.ts';
-import { hasEnded } from '../../../kernel/lib/jobs/terminal-states.ts';
+import { countItems } from '../../../lib/collections/range-list.ts';
+import { nameOf } from '../../../lib/identity/generated-names.ts';
+import { hasEnded } from '../../../protocol/jobs/terminal-states.ts';
 import type { Job } from '../../../client/api/types.ts';
 import { EmptyState, Skeleton } from '../../components/widgets.tsx';
 import { count, plural } from '../../../data/text/format.ts';

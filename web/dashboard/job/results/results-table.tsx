@@ -1,5 +1,5 @@
 import { useEffect, useRef, useState, type CSSProperties } from 'react';
-import { firstOutputIn } from '../../../kernel/lib/jobs/resume-notice.ts';
+import { firstOutputIn } from '../../../protocol/jobs/resume-notice.ts';
 import type { Job } from '../../../client/api/types.ts';
 import type { DecidedRows } from '../../../client/api/decided-ranges.ts';
 import { NumberCell } from '../../components/number-cell.tsx';

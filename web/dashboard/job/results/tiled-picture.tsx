@@ -3,7 +3,7 @@ import type { Job, Span } from '../../../client/api/types.ts';
 import { count } from '../../../data/text/format.ts';
 import { fileNameOf } from '../../downloads/serialize-results.ts';
 import { tileOf } from '../../charts/result-shapes.ts';
-import { countItems, subtract, union } from '../../../kernel/lib/collections/range-list.ts';
+import { countItems, subtract, union } from '../../../lib/collections/range-list.ts';
 import { save } from '../../downloads/save-blob.ts';
 
 const tilesPerRead = 16;

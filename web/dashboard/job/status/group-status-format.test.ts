@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { identityId, makePeerId } from '../../../kernel/lib/ids.ts';
+import { identityId, makePeerId } from '../../../lib/ids.ts';
 import type { MemberStatus, JobStatus } from '../../../client/api/types.ts';
 import {
   memberActivityOf,

@@ -1,4 +1,4 @@
-import type { JobSummary } from '../../../kernel/protocol/contracts/ledger.ts';
+import type { JobSummary } from '../../../protocol/contracts/ledger.ts';
 import type { Job } from '../../../client/api/types.ts';
 import { useSnapshot } from '../../shell/deps.ts';
 import { useWallClock } from '../../shell/use-wall-clock.ts';
@@ -6,7 +6,7 @@ import { Link } from '../../shell/router.tsx';
 import { PeerName } from '../../components/widgets.tsx';
 import { count, duration, plural } from '../../../data/text/format.ts';
 import { formatDateTime } from '../../formatting/date-time.ts';
-import { totalCount } from '../../../kernel/lib/jobs/item-counts.ts';
+import { totalCount } from '../../../protocol/jobs/item-counts.ts';
 
 /** Submission time, duration and size, which distinguish jobs of the same name. */
 export function JobFacts({

@@ -1,6 +1,6 @@
-import { isWaitingFor } from '../../../kernel/lib/jobs/activity.ts';
-import { hasEnded } from '../../../kernel/lib/jobs/terminal-states.ts';
-import type { JobSummary } from '../../../kernel/protocol/contracts/ledger.ts';
+import { isWaitingFor } from '../../../protocol/jobs/activity.ts';
+import { hasEnded } from '../../../protocol/jobs/terminal-states.ts';
+import type { JobSummary } from '../../../protocol/contracts/ledger.ts';
 import type { Job } from '../../../client/api/types.ts';
 import { useSnapshot, useJobSummary } from '../../shell/deps.ts';
 import { Link } from '../../shell/router.tsx';
@@ -11,7 +11,7 @@ import { EditAndRerun } from '../actions/edit-and-rerun.tsx';
 import { isJobOfCalls } from '../calls.ts';
 import { inPageTerms } from '../../formatting/page-terms.ts';
 import { donorsAmong, waitingReasonOf } from './waiting-reason.ts';
-import { undecidedCount } from '../../../kernel/lib/jobs/item-counts.ts';
+import { undecidedCount } from '../../../protocol/jobs/item-counts.ts';
 
 /** Browsers' error messages have no final full stop. */
 const withFullStop = (text: string) => (/[.!?]$/.test(text) ? text : `${text}.`);

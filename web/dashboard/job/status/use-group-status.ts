@@ -1,5 +1,5 @@
 import { useMemo } from 'react';
-import { hasEnded } from '../../../kernel/lib/jobs/terminal-states.ts';
+import { hasEnded } from '../../../protocol/jobs/terminal-states.ts';
 import type { Job, JobStatus } from '../../../client/api/types.ts';
 import { usePolled } from '../../shell/use-polled.ts';
 import { hasNoWorkers } from './group-status-format.ts';

@@ -1,8 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import {
-  localReasonMessage,
-  type ReasonCode,
-} from '../../../kernel/protocol/donors/idle-reasons.ts';
+import { localReasonMessage, type ReasonCode } from '../../../protocol/donors/idle-reasons.ts';
 import { fakeResourceState } from '../../../kernel/testing/fake-resources.ts';
 import { donorsAmong, waitingReasonOf, type WaitingFacts } from './waiting-reason.ts';
 import { describeActivity } from '../../../data/text/describe-activity.ts';

@@ -1,9 +1,9 @@
 // Explains what an unfinished job is waiting for, and what its submitter can do about it. Pure.
 import type { Job, JobStatus } from '../../../client/api/types.ts';
-import type { Member } from '../../../kernel/protocol/contracts/membership.ts';
-import type { ResourceState } from '../../../kernel/protocol/contracts/resources.ts';
-import { isOverridableReason, reasonLabel } from '../../../kernel/protocol/donors/idle-reasons.ts';
-import { isWaitingFor } from '../../../kernel/lib/jobs/activity.ts';
+import type { Member } from '../../../protocol/contracts/membership.ts';
+import type { ResourceState } from '../../../protocol/contracts/resources.ts';
+import { isOverridableReason, reasonLabel } from '../../../protocol/donors/idle-reasons.ts';
+import { isWaitingFor } from '../../../protocol/jobs/activity.ts';
 import { plural } from '../../../data/text/format.ts';
 import { inPageTerms } from '../../formatting/page-terms.ts';
 

@@ -6,7 +6,7 @@ import {
   intervalMs,
   intervalsMax,
   partTargetMs,
-} from '../../../kernel/limits.ts';
+} from '../../../protocol/limits.ts';
 
 export interface CheckingForecast {
   /** Current donors, counted by identity. `known` of them have a good record with the submitter. */

@@ -1,7 +1,7 @@
 // Describes the cost and the guarantee of each checking method.
-import { auditSampleSize } from '../../../kernel/lib/verification/audit-sample.ts';
-import { wrongMaxDefault } from '../../../kernel/limits.ts';
-import { quorumOf, type JobManifest } from '../../../kernel/protocol/jobs/job-manifest.ts';
+import { auditSampleSize } from '../../../protocol/verification/audit-sample.ts';
+import { wrongMaxDefault } from '../../../protocol/limits.ts';
+import { quorumOf, type JobManifest } from '../../../protocol/jobs/job-manifest.ts';
 import { count, duration } from '../../../data/text/format.ts';
 import { adaptiveCost, intervalsCost, type CheckingForecast } from './checking-cost.ts';
 

@@ -4,8 +4,8 @@ import { descriptorOf, type Runtime } from '../../../client/api/runtimes.ts';
 import { defaultRedundancy, jobOptions } from '../../../client/api/job-spec.ts';
 import { valueError } from '../../../client/api/option.ts';
 import type { StoredOptions } from '../../../client/api/from-manifest.ts';
-import { wrongMaxDefault } from '../../../kernel/limits.ts';
-import type { JobManifest } from '../../../kernel/protocol/jobs/job-manifest.ts';
+import { wrongMaxDefault } from '../../../protocol/limits.ts';
+import type { JobManifest } from '../../../protocol/jobs/job-manifest.ts';
 import type { JobSpec } from '../../../client/api/types.ts';
 import { moduleError } from './code-validation.ts';
 

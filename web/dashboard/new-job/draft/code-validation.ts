@@ -1,7 +1,7 @@
 // Static checks of a job's code. Each returns a message, or null if the code passes.
 import { namesBoundBy, parsePython } from '../../../data/text/code/python-statements.ts';
 import { pythonSyntaxError } from '../../../data/text/code/python-syntax.ts';
-import { codeBytesMax } from '../../../kernel/limits.ts';
+import { codeBytesMax } from '../../../protocol/limits.ts';
 
 const tooLong = `The code exceeds ${codeBytesMax / 2 ** 20} MiB. Move large data into a shared file.`;
 

@@ -1,7 +1,7 @@
 // The files attached to a draft: programs, Python packages and shared files.
 import { takesOption, type Runtime } from '../../../client/api/runtimes.ts';
-import { isSharedPath } from '../../../kernel/lib/jobs/validate-shared-path.ts';
-import { isSharedData } from '../../../kernel/protocol/jobs/job-manifest.ts';
+import { isSharedPath } from '../../../protocol/jobs/validate-shared-path.ts';
+import { isSharedData } from '../../../protocol/jobs/job-manifest.ts';
 import { programError } from '../../../data/values/wasi/program-check.ts';
 import { readFileBytes } from '../../sources/read-file-bytes.ts';
 import type { TrialFile } from '../../sources/trial-source.ts';

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { objectId } from '../../../kernel/lib/ids.ts';
+import { objectId } from '../../../lib/ids.ts';
 import { validateDraft, emptyDraft, type Draft } from './draft.ts';
 import {
   draftFromFragment,

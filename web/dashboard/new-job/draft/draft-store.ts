@@ -3,7 +3,7 @@
 import { useStore } from 'zustand';
 import { createStore } from 'zustand/vanilla';
 import { sessionStorageIfAllowed, tabChannel } from '../../../adapters/storage/site-data.ts';
-import { publicNetwork } from '../../../kernel/lib/identity/network-key-derivation.ts';
+import { publicNetwork } from '../../../lib/identity/network-key-derivation.ts';
 import { emptyDraft, type Draft } from './draft.ts';
 import { deleteDraft, listDrafts, type DraftHead } from './storage/draft-database.ts';
 import { takeEarlierDrafts } from './storage/earlier-drafts.ts';

@@ -1,7 +1,7 @@
 // The content of the New job form, and its validation. Code is only inspected here; it never runs
 // outside the sandbox.
 import { takesOption, takesSource } from '../../../client/api/runtimes.ts';
-import { defaultRuntime, runtimes, type Runtime } from '../../../kernel/lib/jobs/runtimes.ts';
+import { defaultRuntime, runtimes, type Runtime } from '../../../protocol/jobs/runtimes.ts';
 import type { JobSpec } from '../../../client/api/types.ts';
 import { jobOptions } from '../../../client/api/job-spec.ts';
 import { valueError } from '../../../client/api/option.ts';

@@ -1,8 +1,8 @@
 // The job's input as entered in the form, and its validation.
 import { descriptorOf, type Runtime } from '../../../client/api/runtimes.ts';
 import type { Inputs, ResultsInput } from '../../../client/api/types.ts';
-import { isHex64 } from '../../../kernel/lib/ids.ts';
-import { itemMiBRange } from '../../../kernel/limits.ts';
+import { isHex64 } from '../../../lib/ids.ts';
+import { itemMiBRange } from '../../../protocol/limits.ts';
 import { rowOf } from '../../../data/values/table-row-codec.ts';
 import { linesOf } from '../../../data/text/split-lines.ts';
 import type { DownloadedResults } from '../../../data/text/json/downloaded-results.ts';

@@ -1,5 +1,5 @@
 import { descriptorOf, type Runtime } from '../../../client/api/runtimes.ts';
-import { parseJson } from '../../../kernel/lib/encoding/exact-json.ts';
+import { parseJson } from '../../../lib/encoding/exact-json.ts';
 import {
   fromEditable,
   hasPlaceholders,

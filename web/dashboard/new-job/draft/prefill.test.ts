@@ -11,18 +11,15 @@ import { node, partsOf } from '../../../data/text/json/python-json.ts';
 import { jsonMembers } from '../../../data/text/json/json-members.ts';
 import { toTypedJson } from '../../../data/text/json/typed-json.ts';
 import { usesCheckpoints } from '../../../data/text/code/uses-checkpoints.ts';
-import { hexOf } from '../../../kernel/lib/bytes/bytes.ts';
-import {
-  encodedPythonValue,
-  pythonBytesOf,
-} from '../../../kernel/lib/encoding/encoded-python-value.ts';
+import { hexOf } from '../../../lib/bytes/bytes.ts';
+import { encodedPythonValue, pythonBytesOf } from '../../../lib/encoding/encoded-python-value.ts';
 import {
   decodeUnconverted,
   encodeValue,
   encodeWithFiles,
-} from '../../../kernel/lib/encoding/value-codec.ts';
-import type { ObjectId } from '../../../kernel/lib/ids.ts';
-import * as limits from '../../../kernel/limits.ts';
+} from '../../../lib/encoding/value-codec.ts';
+import type { ObjectId } from '../../../lib/ids.ts';
+import * as limits from '../../../protocol/limits.ts';
 import type { JobHandle } from '../../../client/sdk/jobs/job-handle.ts';
 import { objectSource } from '../../sources/object-source.ts';
 import { fileOptionsOf, resolveDraftFiles } from '../submit/resolve-files.ts';

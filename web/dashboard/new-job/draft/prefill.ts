@@ -9,10 +9,10 @@ import { hasPlaceholders, toEditable } from '../../../data/text/json/editable-js
 import { linesOf } from '../../../data/text/split-lines.ts';
 import { decodeForPython } from '../../../data/values/decode-value.ts';
 import { cellsOf } from '../../../data/values/table-row-codec.ts';
-import { hexOf } from '../../../kernel/lib/bytes/bytes.ts';
-import { defaultRuntime } from '../../../kernel/lib/jobs/runtimes.ts';
-import type { JobSummary } from '../../../kernel/protocol/contracts/ledger.ts';
-import type { JobInput } from '../../../kernel/protocol/jobs/job-manifest.ts';
+import { hexOf } from '../../../lib/bytes/bytes.ts';
+import { defaultRuntime } from '../../../protocol/jobs/runtimes.ts';
+import type { JobSummary } from '../../../protocol/contracts/ledger.ts';
+import type { JobInput } from '../../../protocol/jobs/job-manifest.ts';
 import type { Sample } from '../../samples/sample.ts';
 import { checkingOf } from './checking-draft.ts';
 import { emptyDraft, type Draft } from './draft.ts';

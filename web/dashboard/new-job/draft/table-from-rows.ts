@@ -5,7 +5,7 @@ import { parseCellNumber } from '../../../data/text/table/parse-number.ts';
 import type { ColumnType } from '../../../data/text/table/options.ts';
 import { readUnambiguousTable } from '../../../data/text/table/read-table.ts';
 import { encodeRow } from '../../../data/values/table-row-codec.ts';
-import { hexOf } from '../../../kernel/lib/bytes/bytes.ts';
+import { hexOf } from '../../../lib/bytes/bytes.ts';
 import { textInput, type InputDraft } from './input-draft.ts';
 
 /** Undefined if the text would be read as other cells. */

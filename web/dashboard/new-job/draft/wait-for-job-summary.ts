@@ -1,4 +1,4 @@
-import type { JobSummary } from '../../../kernel/protocol/contracts/ledger.ts';
+import type { JobSummary } from '../../../protocol/contracts/ledger.ts';
 import type { SnapshotStore } from '../../snapshot-store.ts';
 
 /** A job that was just found may reach the snapshot slightly later. */

@@ -1,7 +1,7 @@
 // What the analyses of JavaScript and Python report.
 import type { Node } from 'acorn';
 import type { TaskMember } from 'virtual:task-members';
-import { nearestName } from '../../../kernel/lib/unknown-names.ts';
+import { nearestName } from '../../../lib/unknown-names.ts';
 
 export interface CodeDiagnostic {
   readonly from: number;

@@ -1,6 +1,6 @@
 // Collects dropped or chosen files with their relative paths.
-import { isHiddenPath } from '../../../kernel/lib/jobs/validate-shared-path.ts';
-import { sharedFilesMax } from '../../../kernel/limits.ts';
+import { isHiddenPath } from '../../../protocol/jobs/validate-shared-path.ts';
+import { sharedFilesMax } from '../../../protocol/limits.ts';
 import { chosenFiles, type PickedFile } from '../../components/choose-files.tsx';
 
 /** Hidden files, caches and folder metadata, which are neither code nor input. */

@@ -1,4 +1,4 @@
-import type { Runtime } from '../../../kernel/lib/jobs/runtimes.ts';
+import type { Runtime } from '../../../protocol/jobs/runtimes.ts';
 import { hasPlaceholders } from '../../../data/text/json/editable-json.ts';
 import { Section } from '../../components/section.tsx';
 import { CodeField } from '../editor/code-field.tsx';

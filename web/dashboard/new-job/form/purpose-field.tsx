@@ -1,4 +1,4 @@
-import { purposeCharsMax } from '../../../kernel/limits.ts';
+import { purposeCharsMax } from '../../../protocol/limits.ts';
 import type { Draft } from '../draft/draft.ts';
 
 /** The sentence and link that tell donors what the job is for. */

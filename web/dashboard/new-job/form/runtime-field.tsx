@@ -1,5 +1,5 @@
 import { useId } from 'react';
-import { runtimes, type Runtime } from '../../../kernel/lib/jobs/runtimes.ts';
+import { runtimes, type Runtime } from '../../../protocol/jobs/runtimes.ts';
 import { runtimeForms } from '../draft/runtime-forms.ts';
 
 /** Selects the runtime. The code written for the others is preserved. */

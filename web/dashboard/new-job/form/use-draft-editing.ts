@@ -1,7 +1,7 @@
 // Changes the draft from edits, files, samples and the URL, and holds the form's messages.
-import { markedLike } from '../../../kernel/lib/identity/private-link.ts';
+import { markedLike } from '../../../lib/identity/private-link.ts';
 import { useEffect, useState } from 'react';
-import { publicNetwork } from '../../../kernel/lib/identity/network-key-derivation.ts';
+import { publicNetwork } from '../../../lib/identity/network-key-derivation.ts';
 import type { PickedFile } from '../../components/choose-files.tsx';
 import type { Sample } from '../../samples/sample.ts';
 import { userMessageOf, useDeps } from '../../shell/deps.ts';

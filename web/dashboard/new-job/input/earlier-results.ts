@@ -2,8 +2,8 @@
 import type { Job } from '../../../client/api/types.ts';
 import { withoutEffects } from '../../../data/text/json/without-effects.ts';
 import { describeSkipped } from '../../../data/text/describe-skipped.ts';
-import { subtract } from '../../../kernel/lib/collections/range-list.ts';
-import { hasEnded, wasStopped } from '../../../kernel/lib/jobs/terminal-states.ts';
+import { subtract } from '../../../lib/collections/range-list.ts';
+import { hasEnded, wasStopped } from '../../../protocol/jobs/terminal-states.ts';
 import { previewedMax, type PreviewedResult } from './results-preview.tsx';
 
 /**

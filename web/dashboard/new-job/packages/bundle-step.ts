@@ -6,7 +6,7 @@ import type { ModuleFile } from '../../../data/text/code/attached-source.ts';
 import { attachBundleSource } from '../../../data/text/code/bundle-source.ts';
 import { toJavaScript } from '../../../data/text/code/compile-module.ts';
 import { bytes, formatTransfer } from '../../../data/text/format.ts';
-import { codeBytesMax } from '../../../kernel/limits.ts';
+import { codeBytesMax } from '../../../protocol/limits.ts';
 import type { DashboardDeps } from '../../shell/deps.ts';
 import { parsedCharsMax } from '../draft/code-validation.ts';
 import { withFiles, type DraftFile } from '../draft/draft-files.ts';

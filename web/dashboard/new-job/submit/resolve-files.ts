@@ -6,7 +6,7 @@ import type {
   PythonPackages,
 } from '../../../client/sdk/runtimes/python-packages.ts';
 import { parseListing } from '../../../data/values/pack-listing.ts';
-import { objectId } from '../../../kernel/lib/ids.ts';
+import { objectId } from '../../../lib/ids.ts';
 import type { DashboardDeps } from '../../shell/deps.ts';
 import { codeOf, activeFilesOf, type Draft } from '../draft/draft.ts';
 import { withFiles, type DraftFile } from '../draft/draft-files.ts';

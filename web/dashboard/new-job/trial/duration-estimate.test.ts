@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { estimateDuration, lifeWarning } from './duration-estimate.ts';
-import { firstMiddleLast } from '../../../kernel/lib/collections/first-middle-last.ts';
+import { firstMiddleLast } from '../../../lib/collections/first-middle-last.ts';
 import { pickTrialItems, type ObjectHeadReader } from './trial-items.ts';
 
 describe('the duration estimate', () => {

@@ -1,6 +1,6 @@
 // Estimates a job's duration from a local trial and the cores that the network offers now.
 import { plural } from '../../../data/text/format.ts';
-import { jobLifeMsDefault } from '../../../kernel/limits.ts';
+import { jobLifeMsDefault } from '../../../protocol/limits.ts';
 
 export interface DurationEstimate {
   /** The cores currently available. */

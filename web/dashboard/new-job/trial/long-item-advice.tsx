@@ -1,7 +1,7 @@
 // After a trial with long items, recommends checkpoints so that work survives a donor leaving.
 import { useEffect, useState } from 'react';
 import { descriptorOf } from '../../../client/api/runtimes.ts';
-import { itemMsDefault } from '../../../kernel/limits.ts';
+import { itemMsDefault } from '../../../protocol/limits.ts';
 import { usesCheckpoints } from '../../../data/text/code/uses-checkpoints.ts';
 import { compileDraft } from '../draft/compile-draft.ts';
 import { codeOf, type Draft } from '../draft/draft.ts';

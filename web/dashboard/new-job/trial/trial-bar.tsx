@@ -1,5 +1,5 @@
 import type { ReactNode } from 'react';
-import { itemMsDefault } from '../../../kernel/limits.ts';
+import { itemMsDefault } from '../../../protocol/limits.ts';
 import { Notice } from '../../shell/shell.tsx';
 import { formatEstimate, formatTransfer, duration, plural } from '../../../data/text/format.ts';
 import type { CompiledDraft } from '../draft/compile-draft.ts';

@@ -1,10 +1,10 @@
 // Picks the items of a trial: the first, middle and last, or the first three if only the start of a
 // file is read.
-import { firstMiddleLast } from '../../../kernel/lib/collections/first-middle-last.ts';
+import { firstMiddleLast } from '../../../lib/collections/first-middle-last.ts';
 import type { EarlierInput, ResultsInput } from '../../../client/api/data.ts';
 import type { Job } from '../../../client/api/types.ts';
 import { cellsOf } from '../../../data/values/table-row-codec.ts';
-import { countItems, subtract, takeFirst } from '../../../kernel/lib/collections/range-list.ts';
+import { countItems, subtract, takeFirst } from '../../../lib/collections/range-list.ts';
 import { readFileBytes } from '../../sources/read-file-bytes.ts';
 import type { ValidatedInputs } from '../draft/input-draft.ts';
 import { firstResults } from '../input/earlier-results.ts';

@@ -3,7 +3,7 @@ import { useEffect, useRef, useState } from 'react';
 import { defaultRedundancy } from '../../../client/api/job-spec.ts';
 import { descriptorOf } from '../../../client/api/runtimes.ts';
 import { shownValue } from '../../../data/text/json/python-json.ts';
-import type { Loading } from '../../../kernel/lib/jobs/activity.ts';
+import type { Loading } from '../../../protocol/jobs/activity.ts';
 import { useDeps, userMessageOf, type DashboardDeps } from '../../shell/deps.ts';
 import type { TrialResult } from '../../sources/trial-source.ts';
 import type { CompiledDraft } from '../draft/compile-draft.ts';

@@ -1,6 +1,6 @@
 // Converts between a module as it was written and the code that runs. The compiler is loaded on
 // first use.
-import { codeBytesMax } from '../../../kernel/limits.ts';
+import { codeBytesMax } from '../../../protocol/limits.ts';
 import { attachedMapOf, attachSource, withoutSourceMap } from './attached-source.ts';
 import { withoutTaskMark } from './task-passing.ts';
 

@@ -1,6 +1,6 @@
 // Decides whether a job's code calls `task.checkpoint`. Any object may be the task, and in doubt
 // the answer is yes: a wrong yes costs speculative copies, but a wrong no loses work.
-import type { Runtime } from '../../../kernel/lib/jobs/runtimes.ts';
+import type { Runtime } from '../../../protocol/jobs/runtimes.ts';
 
 export async function usesCheckpoints(runtime: Runtime, code: string): Promise<boolean> {
   // Most jobs need not load a parser.

@@ -1,7 +1,7 @@
 // What the results table shows of an item's input.
-import { bytesIn } from '../../../kernel/lib/bytes/buffer-views.ts';
-import { estimateBytes } from '../../../kernel/lib/encoding/estimate-bytes.ts';
-import { isFile } from '../../../kernel/lib/encoding/file-values.ts';
+import { bytesIn } from '../../../lib/bytes/buffer-views.ts';
+import { estimateBytes } from '../../../lib/encoding/estimate-bytes.ts';
+import { isFile } from '../../../lib/encoding/file-values.ts';
 import { describeCall } from '../describe-call.ts';
 import { formatInline } from '../format.ts';
 import { isTextMap } from '../../values/write-json.ts';

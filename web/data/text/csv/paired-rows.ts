@@ -1,6 +1,6 @@
 // Pairs results with their inputs by index. A job that is running, or has ended early, has gaps in
 // its results.
-import { estimateBytes } from '../../../kernel/lib/encoding/estimate-bytes.ts';
+import { estimateBytes } from '../../../lib/encoding/estimate-bytes.ts';
 import type { TableCell } from '../../values/table-cell.ts';
 import { cellsOf, rowOf } from '../../values/table-row-codec.ts';
 import { withReturnedValue } from '../describe-call.ts';

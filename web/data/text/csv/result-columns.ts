@@ -1,7 +1,7 @@
 // The columns of a job's results table: its inputs, then its values. The page, its plots, its
 // download and the terminal all show this table. Scripts rely on the names, so a column that a
 // client has always written keeps its name in a clash.
-import { tableColumnsMax } from '../../../kernel/limits.ts';
+import { tableColumnsMax } from '../../../protocol/limits.ts';
 import { cellsOf } from '../../values/table-row-codec.ts';
 import { entriesOf } from '../../values/write-json.ts';
 import { itemField, type Fields, type ShownInput } from './input-fields.ts';

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { makeFile } from '../../../kernel/lib/encoding/file-values.ts';
+import { makeFile } from '../../../lib/encoding/file-values.ts';
 import { shownInputOf } from './input-fields.ts';
 import { unknownInput } from './missing-result.ts';
 import type { TableLayout } from './result-columns.ts';

@@ -1,6 +1,6 @@
 // Writes CSV (RFC 4180) for spreadsheets, and guards against text being evaluated as a formula.
-import { bytesIn } from '../../../kernel/lib/bytes/buffer-views.ts';
-import { isFile } from '../../../kernel/lib/encoding/file-values.ts';
+import { bytesIn } from '../../../lib/bytes/buffer-views.ts';
+import { isFile } from '../../../lib/encoding/file-values.ts';
 import { guarded } from '../formula-guard.ts';
 import { entriesOf, isTextMap, toText } from '../../values/write-json.ts';
 

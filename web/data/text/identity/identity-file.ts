@@ -1,8 +1,8 @@
 // Reads and writes identity files. A page saves readable JSON with the 24-word phrase, and a
 // terminal the secret as 64 hex digits. Each reads both.
-import { bytesOfHex } from '../../../kernel/lib/bytes/bytes.ts';
-import { isHex64 } from '../../../kernel/lib/ids.ts';
-import { nameOf } from '../../../kernel/lib/identity/generated-names.ts';
+import { bytesOfHex } from '../../../lib/bytes/bytes.ts';
+import { isHex64 } from '../../../lib/ids.ts';
+import { nameOf } from '../../../lib/identity/generated-names.ts';
 import { phraseOf, parsePhrase, type PhraseParseResult } from './recovery-phrase.ts';
 
 export const identityFileBytesMax = 16 * 1024;

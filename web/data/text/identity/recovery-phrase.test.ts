@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { bytesOfHex, hexOf } from '../../../kernel/lib/bytes/bytes.ts';
+import { bytesOfHex, hexOf } from '../../../lib/bytes/bytes.ts';
 import { identityFileBytesMax, identityFileOf, readIdentityFile } from './identity-file.ts';
 import { phraseOf, phraseWordCount, parsePhrase } from './recovery-phrase.ts';
 

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { makeFile } from '../../../kernel/lib/encoding/file-values.ts';
-import { encodeValue } from '../../../kernel/lib/encoding/value-codec.ts';
+import { makeFile } from '../../../lib/encoding/file-values.ts';
+import { encodeValue } from '../../../lib/encoding/value-codec.ts';
 import { readDownload, readJsonDownload } from './downloaded-results.ts';
 import { toJson } from '../../values/write-json.ts';
 import { typesOf } from './value-types.ts';

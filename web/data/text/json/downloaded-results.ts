@@ -1,7 +1,7 @@
 // Reads a job's results back from its JSON or NDJSON download, or from the terminal's --full
 // output.
 import * as v from 'valibot';
-import { RangeSet } from '../../../kernel/lib/collections/range-map.ts';
+import { RangeSet } from '../../../lib/collections/range-map.ts';
 import { splitEffects } from '../../values/python/calls.ts';
 import { describeSkipped } from '../describe-skipped.ts';
 import { plural } from '../format.ts';

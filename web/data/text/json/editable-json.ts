@@ -1,13 +1,10 @@
 // Converts any value to JSON that a user can edit. A part that JSON cannot express appears as a
 // placeholder, such as "<stored Infinity>", and comes back exactly as it was.
-import { bytesOfHex, hexOf } from '../../../kernel/lib/bytes/bytes.ts';
-import {
-  encodedPythonValue,
-  pythonBytesOf,
-} from '../../../kernel/lib/encoding/encoded-python-value.ts';
-import { parseJson } from '../../../kernel/lib/encoding/exact-json.ts';
-import { inspectValue } from '../../../kernel/lib/encoding/inspect-value.ts';
-import { decodeUnconverted, encodeValue } from '../../../kernel/lib/encoding/value-codec.ts';
+import { bytesOfHex, hexOf } from '../../../lib/bytes/bytes.ts';
+import { encodedPythonValue, pythonBytesOf } from '../../../lib/encoding/encoded-python-value.ts';
+import { parseJson } from '../../../lib/encoding/exact-json.ts';
+import { inspectValue } from '../../../lib/encoding/inspect-value.ts';
+import { decodeUnconverted, encodeValue } from '../../../lib/encoding/value-codec.ts';
 import { formatInline } from '../format.ts';
 import { jsonMembers } from './json-members.ts';
 import { jsonNode, node, partsOf, shownValue } from './python-json.ts';

@@ -1,14 +1,11 @@
 // JSON as the input of a Python job: the code gets what json.loads returns, and pages get what
 // JSON.parse returns.
-import { concatBytes } from '../../../kernel/lib/bytes/bytes.ts';
-import { parseJson } from '../../../kernel/lib/encoding/exact-json.ts';
-import { FrugalDecoder } from '../../../kernel/lib/encoding/frugal-decoder.ts';
-import { encodeValue } from '../../../kernel/lib/encoding/value-codec.ts';
+import { concatBytes } from '../../../lib/bytes/bytes.ts';
+import { parseJson } from '../../../lib/encoding/exact-json.ts';
+import { FrugalDecoder } from '../../../lib/encoding/frugal-decoder.ts';
+import { encodeValue } from '../../../lib/encoding/value-codec.ts';
 import { decodeValue } from '../../values/decode-value.ts';
-import {
-  encodedPythonValue,
-  pythonBytesOf,
-} from '../../../kernel/lib/encoding/encoded-python-value.ts';
+import { encodedPythonValue, pythonBytesOf } from '../../../lib/encoding/encoded-python-value.ts';
 
 /**
  * What JavaScript may change: 2.0 and 1e3 become integers, large integers floats, and integer keys

@@ -1,8 +1,8 @@
 // JSON with type tags for values that JSON cannot represent, so that clients in other languages get
 // them intact: { "$date": "2026-05-01T12:00:00.000Z" }.
-import { bytesIn, isNumericArray } from '../../../kernel/lib/bytes/buffer-views.ts';
-import { parseJson } from '../../../kernel/lib/encoding/exact-json.ts';
-import { fileBytes, isFile, makeFile } from '../../../kernel/lib/encoding/file-values.ts';
+import { bytesIn, isNumericArray } from '../../../lib/bytes/buffer-views.ts';
+import { parseJson } from '../../../lib/encoding/exact-json.ts';
+import { fileBytes, isFile, makeFile } from '../../../lib/encoding/file-values.ts';
 import { dateText } from '../../values/python/exact-date.ts';
 import { base64Of, bytesOfBase64 } from '../../values/base64.ts';
 import { toJson } from '../../values/write-json.ts';

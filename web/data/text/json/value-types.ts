@@ -1,8 +1,8 @@
 // Records the types that a value loses in plain JSON (write-json.ts), and restores them. The record
 // is kept beside the JSON, so programs that read only the JSON see no change.
 import * as v from 'valibot';
-import { bytesIn, isNumericArray } from '../../../kernel/lib/bytes/buffer-views.ts';
-import { isFile, isPicture, makeFile } from '../../../kernel/lib/encoding/file-values.ts';
+import { bytesIn, isNumericArray } from '../../../lib/bytes/buffer-views.ts';
+import { isFile, isPicture, makeFile } from '../../../lib/encoding/file-values.ts';
 import { bytesOfBase64 } from '../../values/base64.ts';
 import { entriesOf, isTextMap } from '../../values/write-json.ts';
 

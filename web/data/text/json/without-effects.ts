@@ -2,11 +2,8 @@
 // random draws. Unlike `splitEffects`, this leaves the value encoded, so that it keeps its types.
 import { partsOf } from './python-json.ts';
 import { effectsKey } from '../../values/python/calls.ts';
-import {
-  encodedPythonValue,
-  pythonBytesOf,
-} from '../../../kernel/lib/encoding/encoded-python-value.ts';
-import { decodePlain } from '../../../kernel/lib/encoding/value-codec.ts';
+import { encodedPythonValue, pythonBytesOf } from '../../../lib/encoding/encoded-python-value.ts';
+import { decodePlain } from '../../../lib/encoding/value-codec.ts';
 
 /**
  * The key that marks effects is within this many bytes of the start, so other results need not be

@@ -1,6 +1,6 @@
 // Summarises a table for the New job form. The summary is small whatever the table's size, so a
 // Worker can do the reading.
-import { firstMiddleLast } from '../../../kernel/lib/collections/first-middle-last.ts';
+import { firstMiddleLast } from '../../../lib/collections/first-middle-last.ts';
 import type { TableCell } from '../../values/table-cell.ts';
 import { skippedRows } from './skipped-rows.ts';
 import type { TableOptions } from './options.ts';

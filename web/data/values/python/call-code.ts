@@ -1,8 +1,8 @@
 // Reads the code that a pool's call brings to its job (lull/_protocol/increments.py).
 import * as v from 'valibot';
-import { pythonBytesOf } from '../../../kernel/lib/encoding/encoded-python-value.ts';
-import { decodePlain } from '../../../kernel/lib/encoding/value-codec.ts';
-import { equalBytes } from '../../../kernel/lib/bytes/bytes.ts';
+import { pythonBytesOf } from '../../../lib/encoding/encoded-python-value.ts';
+import { decodePlain } from '../../../lib/encoding/value-codec.ts';
+import { equalBytes } from '../../../lib/bytes/bytes.ts';
 
 /** The start of `["with-code", bytes, call]`, up to the 32-bit length of those bytes. */
 const prefix = Uint8Array.of(0x93, 0xa9, ...new TextEncoder().encode('with-code'), 0xc6);

@@ -1,7 +1,7 @@
 // NumPy values in JavaScript: numeric arrays are typed arrays, nested in lists if they have several
 // dimensions.
-import { bytesIn } from '../../../kernel/lib/bytes/buffer-views.ts';
-import { fromFloat16 } from '../../../kernel/lib/bytes/float16.ts';
+import { bytesIn } from '../../../lib/bytes/buffer-views.ts';
+import { fromFloat16 } from '../../../lib/bytes/float16.ts';
 import {
   entriesOf,
   first,

@@ -1,7 +1,7 @@
 // Converts an encoded Python value (docs/internals/protocol.md) to the closest JavaScript value,
 // for pages, CSV and the SDK.
-import { bytesIn } from '../../../kernel/lib/bytes/buffer-views.ts';
-import { makeFile } from '../../../kernel/lib/encoding/file-values.ts';
+import { bytesIn } from '../../../lib/bytes/buffer-views.ts';
+import { makeFile } from '../../../lib/encoding/file-values.ts';
 import {
   dictionary,
   first,

@@ -1,6 +1,6 @@
 // Validates a command line against its programs and items before anything is uploaded. Used by the
 // SDK (sdk/runtimes/program-check.ts), the New job page and the CLI.
-import { isFile } from '../../../kernel/lib/encoding/file-values.ts';
+import { isFile } from '../../../lib/encoding/file-values.ts';
 import {
   columnsIn,
   CommandLineError,

@@ -1,7 +1,7 @@
 // Substitutes an item into a command line. Donors run the result, submitters check it, and
 // --dry-run prints it.
-import { bytesIn } from '../../../kernel/lib/bytes/buffer-views.ts';
-import { isFile, type FileLike } from '../../../kernel/lib/encoding/file-values.ts';
+import { bytesIn } from '../../../lib/bytes/buffer-views.ts';
+import { isFile, type FileLike } from '../../../lib/encoding/file-values.ts';
 import { toText } from '../write-json.ts';
 import {
   CommandLineError,

@@ -1,7 +1,7 @@
 // Resolves a placeholder against an item: a column, or one of GNU parallel's replacement strings.
 // To donors that predate those, each is a missing column, so they fail instead of misreading it.
-import { bytesIn } from '../../../kernel/lib/bytes/buffer-views.ts';
-import { isFile } from '../../../kernel/lib/encoding/file-values.ts';
+import { bytesIn } from '../../../lib/bytes/buffer-views.ts';
+import { isFile } from '../../../lib/encoding/file-values.ts';
 import type { TableCell } from '../table-cell.ts';
 import { cellsOf } from '../table-row-codec.ts';
 import { CommandLineError } from './command-line-parser.ts';

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { decodeWire, encodeWire } from '../../lib/encoding/wire-codec.ts';
-import { reportsWaitingMax } from '../../limits.ts';
+import { decodeWire, encodeWire } from '../../../lib/encoding/wire-codec.ts';
+import { reportsWaitingMax } from '../../../protocol/limits.ts';
 import { mergedReports } from './report-outbox.ts';
 
 const report = (n: number) => ({ bytes: Uint8Array.of(n), signature: new Uint8Array(64).fill(n) });

@@ -1,14 +1,14 @@
 // Queues donors' abuse reports in storage until the server accepts them.
 import * as v from 'valibot';
-import { backoffMs } from '../../lib/async/backoff.ts';
-import { hexOf } from '../../lib/bytes/bytes.ts';
-import { decodeWire, encodeWire } from '../../lib/encoding/wire-codec.ts';
-import { reportsWaitingMax } from '../../limits.ts';
-import type { OperatorClient, Platform } from '../../platform.ts';
-import { signedReportSchema, type SignedReport } from '../../protocol/operator/deny-list.ts';
-import { listOf } from '../../protocol/schemas.ts';
-import type { Scope } from '../../runtime/scope.ts';
-import { Timer } from '../../runtime/timer.ts';
+import { backoffMs } from '../../../lib/async/backoff.ts';
+import { hexOf } from '../../../lib/bytes/bytes.ts';
+import { decodeWire, encodeWire } from '../../../lib/encoding/wire-codec.ts';
+import { reportsWaitingMax } from '../../../protocol/limits.ts';
+import type { OperatorClient, Platform } from '../../../platform/ports.ts';
+import { signedReportSchema, type SignedReport } from '../../../protocol/operator/deny-list.ts';
+import { listOf } from '../../../protocol/schemas.ts';
+import type { Scope } from '../../../platform/runtime/scope.ts';
+import { Timer } from '../../../platform/runtime/timer.ts';
 
 export const reportsKey = 'abuse/reports';
 const storedReportsSchema = listOf(signedReportSchema, reportsWaitingMax);

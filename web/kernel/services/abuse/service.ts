@@ -6,27 +6,27 @@
 // stored or forwarded there.
 import { Disseminator } from '../../gossip/disseminator.ts';
 import { Gossip } from '../../gossip/gossip.ts';
-import type { IdentityId, PeerId } from '../../lib/ids.ts';
-import { FaultError, unwrap } from '../../lib/outcome.ts';
-import { encodeWire } from '../../lib/encoding/wire-codec.ts';
-import { denyListFetchEveryMs } from '../../limits.ts';
-import type { Platform } from '../../platform.ts';
-import { membershipContract } from '../../protocol/contracts/membership.ts';
-import { abuseContract, listsTopic, type DeniedState } from '../../protocol/contracts/abuse.ts';
-import { resourcesContract, neverMax } from '../../protocol/contracts/resources.ts';
+import type { IdentityId, PeerId } from '../../../lib/ids.ts';
+import { FaultError, unwrap } from '../../../lib/outcome.ts';
+import { encodeWire } from '../../../lib/encoding/wire-codec.ts';
+import { denyListFetchEveryMs } from '../../../protocol/limits.ts';
+import type { Platform } from '../../../platform/ports.ts';
+import { membershipContract } from '../../../protocol/contracts/membership.ts';
+import { abuseContract, listsTopic, type DeniedState } from '../../../protocol/contracts/abuse.ts';
+import { resourcesContract, neverMax } from '../../../protocol/contracts/resources.ts';
 import {
   reportStatement,
   type Report,
   type SignedDenyList,
-} from '../../protocol/operator/deny-list.ts';
+} from '../../../protocol/operator/deny-list.ts';
 import {
   accessListKind,
   codePolicyKind,
   denyListKind,
   type ListKind,
   type Versioned,
-} from '../../protocol/operator/signed-lists.ts';
-import type { Service, ServiceContext, ServiceFactory } from '../../service.ts';
+} from '../../../protocol/operator/signed-lists.ts';
+import type { Service, ServiceContext, ServiceFactory } from '../../../platform/service.ts';
 import { SignedListStore } from './signed-list-store.ts';
 import { ReportOutbox } from './report-outbox.ts';
 

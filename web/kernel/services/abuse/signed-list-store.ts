@@ -1,11 +1,11 @@
 // Stores the newest version of one of the operator's signed lists, and persists it across restarts.
 import * as v from 'valibot';
-import { decodeWire, encodeWire } from '../../lib/encoding/wire-codec.ts';
-import type { IdentityId, PeerId } from '../../lib/ids.ts';
-import type { Platform } from '../../platform.ts';
-import { signedDenyListSchema, type SignedDenyList } from '../../protocol/operator/deny-list.ts';
-import { refusedListsMax, type RefusedList } from '../../protocol/contracts/abuse.ts';
-import type { ListKind, Versioned } from '../../protocol/operator/signed-lists.ts';
+import { decodeWire, encodeWire } from '../../../lib/encoding/wire-codec.ts';
+import type { IdentityId, PeerId } from '../../../lib/ids.ts';
+import type { Platform } from '../../../platform/ports.ts';
+import { signedDenyListSchema, type SignedDenyList } from '../../../protocol/operator/deny-list.ts';
+import { refusedListsMax, type RefusedList } from '../../../protocol/contracts/abuse.ts';
+import type { ListKind, Versioned } from '../../../protocol/operator/signed-lists.ts';
 
 export class SignedListStore<List extends Versioned> {
   readonly #key: string;

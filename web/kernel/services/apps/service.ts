@@ -8,17 +8,17 @@
 // An app is its log. Snapshots are objects, of which each member stores a full copy. An upgrade or
 // a revoked credential is a log entry with a newly signed manifest, so all members switch between
 // the same two calls.
-import type { ObjectId, PeerId } from '../../lib/ids.ts';
+import type { ObjectId, PeerId } from '../../../lib/ids.ts';
 import { pacedEvery, reportWork } from '../../pace.ts';
-import { abuseContract } from '../../protocol/contracts/abuse.ts';
-import { appsContract } from '../../protocol/contracts/apps.ts';
-import { executorContract } from '../../protocol/contracts/executor.ts';
-import { groupsContract } from '../../protocol/contracts/groups.ts';
-import { membershipContract } from '../../protocol/contracts/membership.ts';
-import { resourcesContract, type ResourceState } from '../../protocol/contracts/resources.ts';
-import { LoadTimeouts } from '../../protocol/sandbox/load-timeouts.ts';
-import type { ServiceFactory } from '../../service.ts';
-import { findStoreNodes } from '../../find-store-nodes.ts';
+import { abuseContract } from '../../../protocol/contracts/abuse.ts';
+import { appsContract } from '../../../protocol/contracts/apps.ts';
+import { executorContract } from '../../../protocol/contracts/executor.ts';
+import { groupsContract } from '../../../protocol/contracts/groups.ts';
+import { membershipContract } from '../../../protocol/contracts/membership.ts';
+import { resourcesContract, type ResourceState } from '../../../protocol/contracts/resources.ts';
+import { LoadTimeouts } from '../../../protocol/sandbox/load-timeouts.ts';
+import type { ServiceFactory } from '../../../platform/service.ts';
+import { findStoreNodes } from '../../../platform/requests/find-store-nodes.ts';
 import { AppMemory } from './instance/app-memory.ts';
 import { CoreLeases } from './instance/core-leases.ts';
 import { ForkTracker } from './keeper/fork-tracker.ts';

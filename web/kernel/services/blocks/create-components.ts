@@ -1,7 +1,7 @@
 // Creates the components of the blocks service and wires them together.
-import type { IdentityId, ObjectId } from '../../lib/ids.ts';
-import type { blocksContract } from '../../protocol/contracts/blocks.ts';
-import type { Handlers, ServiceContext } from '../../service.ts';
+import type { IdentityId, ObjectId } from '../../../lib/ids.ts';
+import type { blocksContract } from '../../../protocol/contracts/blocks.ts';
+import type { Handlers, ServiceContext } from '../../../platform/service.ts';
 import { RemoteGroupReader } from './read/remote-group-reader.ts';
 import { createAdmission } from './store/admission.ts';
 import { Blocklist } from './store/blocklist.ts';

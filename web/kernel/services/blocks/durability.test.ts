@@ -1,10 +1,10 @@
 // Edge cases in which acknowledged data could be lost, or stay under-replicated until the next
 // change.
 import { afterEach, expect, it, vi } from 'vitest';
-import { unwrap, failure } from '../../lib/outcome.ts';
-import { memoryStorage } from '../../memory-storage.ts';
-import type { Storage } from '../../platform.ts';
-import { blocksContract } from '../../protocol/contracts/blocks.ts';
+import { unwrap, failure } from '../../../lib/outcome.ts';
+import { memoryStorage } from '../../../platform/memory-storage.ts';
+import type { Storage } from '../../../platform/ports.ts';
+import { blocksContract } from '../../../protocol/contracts/blocks.ts';
 import { BlocksCluster as World, bytesOf, day, slicesOf } from '../../testing/blocks-cluster.ts';
 import { seededRandom } from '../../testing/seeded-random.ts';
 import { testCoder } from '../../testing/test-coder.ts';

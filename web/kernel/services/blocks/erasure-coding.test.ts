@@ -1,11 +1,11 @@
 // Erasure-coded objects: placement, tolerated losses, and the errors when too much is lost.
 import { afterEach, describe, expect, it, vi } from 'vitest';
-import { hexOf } from '../../lib/bytes/bytes.ts';
-import { success, unwrap } from '../../lib/outcome.ts';
-import { memoryStorage } from '../../memory-storage.ts';
-import type { Storage } from '../../platform.ts';
-import { blocksContract } from '../../protocol/contracts/blocks.ts';
-import type { ObjectManifest } from '../../protocol/objects/object-manifest.ts';
+import { hexOf } from '../../../lib/bytes/bytes.ts';
+import { success, unwrap } from '../../../lib/outcome.ts';
+import { memoryStorage } from '../../../platform/memory-storage.ts';
+import type { Storage } from '../../../platform/ports.ts';
+import { blocksContract } from '../../../protocol/contracts/blocks.ts';
+import type { ObjectManifest } from '../../../protocol/objects/object-manifest.ts';
 import {
   BlocksCluster,
   bytesOf,

@@ -1,17 +1,17 @@
 // The group's members as this service sees them: who is online, how many transfers each has, and
 // who has sent forged bytes.
-import { evictOldest } from '../../lib/collections/evict-oldest.ts';
-import type { IdentityId, PeerId } from '../../lib/ids.ts';
-import { failure, type Outcome } from '../../lib/outcome.ts';
-import { forgersListedMax } from '../../protocol/contracts/blocks.ts';
+import { evictOldest } from '../../../lib/collections/evict-oldest.ts';
+import type { IdentityId, PeerId } from '../../../lib/ids.ts';
+import { failure, type Outcome } from '../../../lib/outcome.ts';
+import { forgersListedMax } from '../../../protocol/contracts/blocks.ts';
 import {
   membershipContract,
   type GroupView,
   type Member,
-} from '../../protocol/contracts/membership.ts';
-import { networkContract } from '../../protocol/contracts/network.ts';
-import type { Clock } from '../../platform.ts';
-import type { Bus } from '../../service.ts';
+} from '../../../protocol/contracts/membership.ts';
+import { networkContract } from '../../../protocol/contracts/network.ts';
+import type { Clock } from '../../../platform/ports.ts';
+import type { Bus } from '../../../platform/service.ts';
 
 /** How many forgers are remembered; the oldest are evicted. */
 export const forgersMax = 256;

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import { makePeerId, storeId } from '../../lib/ids.ts';
-import type { Member } from '../../protocol/contracts/membership.ts';
+import { makePeerId, storeId } from '../../../lib/ids.ts';
+import type { Member } from '../../../protocol/contracts/membership.ts';
 import { testSigner } from '../../testing/test-crypto.ts';
 import { VirtualClock } from '../../testing/virtual-clock.ts';
 import { seededRandom } from '../../testing/seeded-random.ts';

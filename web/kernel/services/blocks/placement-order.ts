@@ -1,7 +1,7 @@
 // Ranks members as holders of a new slot, and as sources of a read.
-import type { IdentityId, PeerId } from '../../lib/ids.ts';
-import { orderByRendezvous } from '../../lib/distributed/rendezvous-hashing.ts';
-import { storesForOthers, type Member } from '../../protocol/contracts/membership.ts';
+import type { IdentityId, PeerId } from '../../../lib/ids.ts';
+import { orderByRendezvous } from '../../../lib/distributed/rendezvous-hashing.ts';
+import { storesForOthers, type Member } from '../../../protocol/contracts/membership.ts';
 
 /** The leader tab of a store. */
 export type StoreMember = Member & { readonly store: NonNullable<Member['store']> };

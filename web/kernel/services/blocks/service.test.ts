@@ -1,9 +1,9 @@
 import { afterEach, describe, expect, it } from 'vitest';
-import { bytesOfHex } from '../../lib/bytes/bytes.ts';
-import { unwrap } from '../../lib/outcome.ts';
-import { segmentBytes, stewardDelayMs } from '../../limits.ts';
-import { memoryStorage } from '../../memory-storage.ts';
-import { blocksContract } from '../../protocol/contracts/blocks.ts';
+import { bytesOfHex } from '../../../lib/bytes/bytes.ts';
+import { unwrap } from '../../../lib/outcome.ts';
+import { segmentBytes, stewardDelayMs } from '../../../protocol/limits.ts';
+import { memoryStorage } from '../../../platform/memory-storage.ts';
+import { blocksContract } from '../../../protocol/contracts/blocks.ts';
 import {
   BlocksCluster as World,
   bytesOf,

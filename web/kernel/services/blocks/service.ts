@@ -1,14 +1,14 @@
 // The blocks service stores content-addressed objects. An object is cut into segments, and each
 // segment is erasure-coded into slices on several stores, any k of which restore it. This file has
 // the lifecycle and publishes the usage.
-import { waitAtMost } from '../../lib/async/wait-at-most.ts';
-import { storeReadMsMax } from '../../limits.ts';
-import { abuseContract } from '../../protocol/contracts/abuse.ts';
-import { blocksContract } from '../../protocol/contracts/blocks.ts';
-import { Denied } from '../../protocol/operator/deny-list.ts';
-import { resourcesContract } from '../../protocol/contracts/resources.ts';
-import { Timer } from '../../runtime/timer.ts';
-import type { ServiceFactory } from '../../service.ts';
+import { waitAtMost } from '../../../lib/async/wait-at-most.ts';
+import { storeReadMsMax } from '../../../protocol/limits.ts';
+import { abuseContract } from '../../../protocol/contracts/abuse.ts';
+import { blocksContract } from '../../../protocol/contracts/blocks.ts';
+import { Denied } from '../../../protocol/operator/deny-list.ts';
+import { resourcesContract } from '../../../protocol/contracts/resources.ts';
+import { Timer } from '../../../platform/runtime/timer.ts';
+import type { ServiceFactory } from '../../../platform/service.ts';
 import { createBlocksComponents, type BlocksState } from './create-components.ts';
 import { createBundleHandlers } from './handlers/bundles.ts';
 import { createStoreHandlers } from './handlers/local-store.ts';

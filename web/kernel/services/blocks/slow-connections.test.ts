@@ -1,8 +1,8 @@
 // Hedging and straggler timeouts on slow connections.
 import { expect, test } from 'vitest';
-import { makePeerId } from '../../lib/ids.ts';
-import { failure, success, type Outcome } from '../../lib/outcome.ts';
-import type { Bus } from '../../service.ts';
+import { makePeerId } from '../../../lib/ids.ts';
+import { failure, success, type Outcome } from '../../../lib/outcome.ts';
+import type { Bus } from '../../../platform/service.ts';
 import { testSigner } from '../../testing/test-crypto.ts';
 import { VirtualClock } from '../../testing/virtual-clock.ts';
 import { MemberView } from './member-view.ts';

@@ -1,10 +1,10 @@
 // Tells the transfers that are for other people, which a donor's traffic limits stop, from the
 // user's own.
-import { evictOldest } from '../../lib/collections/evict-oldest.ts';
-import type { IdentityId, ObjectId } from '../../lib/ids.ts';
-import { unwrap, type Outcome } from '../../lib/outcome.ts';
-import type { TrafficAllowance } from '../../lib/traffic-allowance.ts';
-import { shardBundleType } from '../../protocol/objects/shard-bundle.ts';
+import { evictOldest } from '../../../lib/collections/evict-oldest.ts';
+import type { IdentityId, ObjectId } from '../../../lib/ids.ts';
+import { unwrap, type Outcome } from '../../../lib/outcome.ts';
+import type { TrafficAllowance } from '../../../lib/traffic-allowance.ts';
+import { shardBundleType } from '../../../protocol/objects/shard-bundle.ts';
 import type { ObjectOrigin } from './store/retention-policy.ts';
 
 const withheldMax = 256;

@@ -1,7 +1,7 @@
 // Tracks this tab's uploads: the puts that are open across requests, and the follow-up once an
 // object has been placed.
-import { FaultError } from '../../lib/outcome.ts';
-import type { Platform } from '../../platform.ts';
+import { FaultError } from '../../../lib/outcome.ts';
+import type { Platform } from '../../../platform/ports.ts';
 import type { TrackerAnnouncer } from './tracker/tracker-announcer.ts';
 import type { HoldingsSync } from './holdings/holdings-sync.ts';
 import type { PlacedObject, SlicePlacer, PutSettings } from './write/slice-placer.ts';

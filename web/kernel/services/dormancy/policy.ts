@@ -1,12 +1,12 @@
 // Decides whether a tab must stay online, what may wake it, and whom it wakes. Pure.
-import type { IdentityId, PeerId } from '../../lib/ids.ts';
-import type { AppView } from '../../protocol/contracts/apps.ts';
-import { peerKey, workKey } from '../../protocol/contracts/dormancy.ts';
-import type { JobSummary } from '../../protocol/contracts/ledger.ts';
-import type { Member } from '../../protocol/contracts/membership.ts';
-import type { ResourceState } from '../../protocol/contracts/resources.ts';
-import { isOverridableReason } from '../../protocol/donors/idle-reasons.ts';
-import { undecidedCount } from '../../lib/jobs/item-counts.ts';
+import type { IdentityId, PeerId } from '../../../lib/ids.ts';
+import type { AppView } from '../../../protocol/contracts/apps.ts';
+import { peerKey, workKey } from '../../../protocol/contracts/dormancy.ts';
+import type { JobSummary } from '../../../protocol/contracts/ledger.ts';
+import type { Member } from '../../../protocol/contracts/membership.ts';
+import type { ResourceState } from '../../../protocol/contracts/resources.ts';
+import { isOverridableReason } from '../../../protocol/donors/idle-reasons.ts';
+import { undecidedCount } from '../../../protocol/jobs/item-counts.ts';
 
 /** The tracker key of the dormant tabs that have a job or data for the next donor. */
 export const donorKey = 'donor';

@@ -1,14 +1,14 @@
 // Takes this tab out of its group while nothing needs it, and back in.
 //
 //   online --no duty or lease--> handing over --still none--> dormant --duty or lease--> online
-import { slowTransferMsMax } from '../../limits.ts';
-import { leaseMs, type dormancyContract } from '../../protocol/contracts/dormancy.ts';
-import { durabilityContract } from '../../protocol/contracts/durability.ts';
-import { membershipContract } from '../../protocol/contracts/membership.ts';
-import { networkContract } from '../../protocol/contracts/network.ts';
-import { trackerContract } from '../../protocol/contracts/tracker.ts';
-import { Timer } from '../../runtime/timer.ts';
-import type { ServiceContext } from '../../service.ts';
+import { slowTransferMsMax } from '../../../protocol/limits.ts';
+import { leaseMs, type dormancyContract } from '../../../protocol/contracts/dormancy.ts';
+import { durabilityContract } from '../../../protocol/contracts/durability.ts';
+import { membershipContract } from '../../../protocol/contracts/membership.ts';
+import { networkContract } from '../../../protocol/contracts/network.ts';
+import { trackerContract } from '../../../protocol/contracts/tracker.ts';
+import { Timer } from '../../../platform/runtime/timer.ts';
+import type { ServiceContext } from '../../../platform/service.ts';
 import { hasDuty, wakeConditions, type Facts } from './policy.ts';
 
 /** Donors with the same hours leave one by one, so that the last finds that it has sole copies. */

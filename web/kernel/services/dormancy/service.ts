@@ -1,13 +1,13 @@
 // The dormancy service lets an unneeded tab's machine sleep (presence.ts), and wakes the dormant
 // tabs that this one needs (waker.ts). policy.ts makes the decisions.
-import { appsContract } from '../../protocol/contracts/apps.ts';
-import { dormancyContract, workKey } from '../../protocol/contracts/dormancy.ts';
-import { kernelContract } from '../../protocol/contracts/kernel.ts';
-import { ledgerContract } from '../../protocol/contracts/ledger.ts';
-import { membershipContract } from '../../protocol/contracts/membership.ts';
-import { resourcesContract } from '../../protocol/contracts/resources.ts';
-import { Timer } from '../../runtime/timer.ts';
-import type { ServiceFactory } from '../../service.ts';
+import { appsContract } from '../../../protocol/contracts/apps.ts';
+import { dormancyContract, workKey } from '../../../protocol/contracts/dormancy.ts';
+import { kernelContract } from '../../../protocol/contracts/kernel.ts';
+import { ledgerContract } from '../../../protocol/contracts/ledger.ts';
+import { membershipContract } from '../../../protocol/contracts/membership.ts';
+import { resourcesContract } from '../../../protocol/contracts/resources.ts';
+import { Timer } from '../../../platform/runtime/timer.ts';
+import type { ServiceFactory } from '../../../platform/service.ts';
 import { donorKey, hasWork, mayCompute, ownJobs, wantsDonors, type Facts } from './policy.ts';
 import { Presence } from './presence.ts';
 import { Waker } from './waker.ts';

@@ -1,7 +1,7 @@
 // Wakes other tabs through the tracker, and waits for them to join.
-import type { PeerId } from '../../lib/ids.ts';
-import { trackerContract } from '../../protocol/contracts/tracker.ts';
-import type { ScopedBus } from '../../service.ts';
+import type { PeerId } from '../../../lib/ids.ts';
+import { trackerContract } from '../../../protocol/contracts/tracker.ts';
+import type { ScopedBus } from '../../../platform/service.ts';
 
 /** Equal calls within this time share one request to the tracker. */
 const sharedMs = 1_000;

@@ -1,24 +1,24 @@
 // A group with few stores left copies its objects and ledgers to a neighbour, its successor, so that
 // they outlive its last tab.
-import { assert } from '../../lib/assert.ts';
-import { backoffMs } from '../../lib/async/backoff.ts';
-import { rankByRendezvous } from '../../lib/distributed/rendezvous-hashing.ts';
-import type { GroupId, JobId, ObjectId } from '../../lib/ids.ts';
-import { slowTransferMsMax } from '../../limits.ts';
-import { checkpointType } from '../../protocol/checkpoints/checkpoint.ts';
-import { blocksContract, objectsListedMax } from '../../protocol/contracts/blocks.ts';
-import type { durabilityContract } from '../../protocol/contracts/durability.ts';
-import { groupsContract, type Neighbour } from '../../protocol/contracts/groups.ts';
-import { ledgerContract } from '../../protocol/contracts/ledger.ts';
+import { assert } from '../../../lib/assert.ts';
+import { backoffMs } from '../../../lib/async/backoff.ts';
+import { rankByRendezvous } from '../../../lib/distributed/rendezvous-hashing.ts';
+import type { GroupId, JobId, ObjectId } from '../../../lib/ids.ts';
+import { slowTransferMsMax } from '../../../protocol/limits.ts';
+import { checkpointType } from '../../../protocol/checkpoints/checkpoint.ts';
+import { blocksContract, objectsListedMax } from '../../../protocol/contracts/blocks.ts';
+import type { durabilityContract } from '../../../protocol/contracts/durability.ts';
+import { groupsContract, type Neighbour } from '../../../protocol/contracts/groups.ts';
+import { ledgerContract } from '../../../protocol/contracts/ledger.ts';
 import {
   membershipContract,
   storesForOthers,
   type Member,
-} from '../../protocol/contracts/membership.ts';
-import { resourcesContract } from '../../protocol/contracts/resources.ts';
-import { ByteThrottle } from '../../runtime/byte-throttle.ts';
-import { Reconciler } from '../../runtime/reconciler.ts';
-import type { ServiceContext } from '../../service.ts';
+} from '../../../protocol/contracts/membership.ts';
+import { resourcesContract } from '../../../protocol/contracts/resources.ts';
+import { ByteThrottle } from '../../../platform/runtime/byte-throttle.ts';
+import { Reconciler } from '../../../platform/runtime/reconciler.ts';
+import type { ServiceContext } from '../../../platform/service.ts';
 import { versionOf } from './job-backup.ts';
 import type { Targets } from './targets.ts';
 import { heldLedgers } from './held-ledgers.ts';

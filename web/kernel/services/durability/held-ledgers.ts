@@ -1,5 +1,5 @@
-import { ledgerContract, type JobSummary } from '../../protocol/contracts/ledger.ts';
-import type { Bus } from '../../service.ts';
+import { ledgerContract, type JobSummary } from '../../../protocol/contracts/ledger.ts';
+import type { Bus } from '../../../platform/service.ts';
 
 export type LedgerVersion = Pick<JobSummary, 'id' | 'state' | 'events'>;
 

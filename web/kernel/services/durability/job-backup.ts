@@ -4,20 +4,20 @@
 //   store node          fetches everything that the ledger names
 //   standby             fetches code, input, and the results that only one group has
 //   submitter           fetches the bundles, while its store has space
-import type { StoreNode } from '../../find-store-nodes.ts';
-import { assert } from '../../lib/assert.ts';
-import type { GroupId, ObjectId, PeerId } from '../../lib/ids.ts';
-import { hasEnded } from '../../lib/jobs/terminal-states.ts';
-import { slowTransferMsMax } from '../../limits.ts';
-import { blocksContract } from '../../protocol/contracts/blocks.ts';
-import type { durabilityContract } from '../../protocol/contracts/durability.ts';
-import { ledgerContract, type JobSummary } from '../../protocol/contracts/ledger.ts';
-import { isReleased, retentionOf } from '../../protocol/objects/retention.ts';
-import type { Range } from '../../protocol/schemas.ts';
-import { retry } from '../../runtime/retry.ts';
-import { Semaphore } from '../../runtime/semaphore.ts';
-import { Timer } from '../../runtime/timer.ts';
-import type { ServiceContext } from '../../service.ts';
+import type { StoreNode } from '../../../platform/requests/find-store-nodes.ts';
+import { assert } from '../../../lib/assert.ts';
+import type { GroupId, ObjectId, PeerId } from '../../../lib/ids.ts';
+import { hasEnded } from '../../../protocol/jobs/terminal-states.ts';
+import { slowTransferMsMax } from '../../../protocol/limits.ts';
+import { blocksContract } from '../../../protocol/contracts/blocks.ts';
+import type { durabilityContract } from '../../../protocol/contracts/durability.ts';
+import { ledgerContract, type JobSummary } from '../../../protocol/contracts/ledger.ts';
+import { isReleased, retentionOf } from '../../../protocol/objects/retention.ts';
+import type { Range } from '../../../protocol/schemas.ts';
+import { retry } from '../../../platform/runtime/retry.ts';
+import { Semaphore } from '../../../platform/runtime/semaphore.ts';
+import { Timer } from '../../../platform/runtime/timer.ts';
+import type { ServiceContext } from '../../../platform/service.ts';
 import type { Targets } from './targets.ts';
 import type { LedgerVersion } from './held-ledgers.ts';
 

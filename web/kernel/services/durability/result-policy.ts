@@ -1,14 +1,14 @@
 // The copies that results get before they are announced. Every peer relies on an announced result,
 // and a single store or group may leave for good.
-import { assert } from '../../lib/assert.ts';
-import { rankByRendezvous } from '../../lib/distributed/rendezvous-hashing.ts';
-import { unwrap } from '../../lib/outcome.ts';
-import { goneAfterMs } from '../../limits.ts';
-import { blocksContract } from '../../protocol/contracts/blocks.ts';
-import type { DurabilityStatus, Subject } from '../../protocol/contracts/durability.ts';
-import { storesForOthers, type Member } from '../../protocol/contracts/membership.ts';
-import { isStoreNode } from '../../protocol/donors/offer.ts';
-import type { ScopedBus } from '../../service.ts';
+import { assert } from '../../../lib/assert.ts';
+import { rankByRendezvous } from '../../../lib/distributed/rendezvous-hashing.ts';
+import { unwrap } from '../../../lib/outcome.ts';
+import { goneAfterMs } from '../../../protocol/limits.ts';
+import { blocksContract } from '../../../protocol/contracts/blocks.ts';
+import type { DurabilityStatus, Subject } from '../../../protocol/contracts/durability.ts';
+import { storesForOthers, type Member } from '../../../protocol/contracts/membership.ts';
+import { isStoreNode } from '../../../protocol/donors/offer.ts';
+import type { ScopedBus } from '../../../platform/service.ts';
 import type { Targets } from './targets.ts';
 
 const pollMs = 500;

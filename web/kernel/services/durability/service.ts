@@ -1,12 +1,12 @@
 // The durability service decides when data is safe, and has copies made in other groups and on store
 // nodes. Within a group, the blocks service then spreads and repairs them.
-import { storeNodeCache } from '../../find-store-nodes.ts';
-import type { JobId } from '../../lib/ids.ts';
-import { hasEnded } from '../../lib/jobs/terminal-states.ts';
-import { unreachable } from '../../lib/unreachable.ts';
-import { durabilityContract } from '../../protocol/contracts/durability.ts';
-import { ledgerContract, type JobSummary } from '../../protocol/contracts/ledger.ts';
-import type { ServiceFactory } from '../../service.ts';
+import { storeNodeCache } from '../../../platform/requests/find-store-nodes.ts';
+import type { JobId } from '../../../lib/ids.ts';
+import { hasEnded } from '../../../protocol/jobs/terminal-states.ts';
+import { unreachable } from '../../../lib/unreachable.ts';
+import { durabilityContract } from '../../../protocol/contracts/durability.ts';
+import { ledgerContract, type JobSummary } from '../../../protocol/contracts/ledger.ts';
+import type { ServiceFactory } from '../../../platform/service.ts';
 import { GroupHandover } from './group-handover.ts';
 import { JobBackup } from './job-backup.ts';
 import { ResultPolicy } from './result-policy.ts';

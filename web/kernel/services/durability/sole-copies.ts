@@ -1,13 +1,13 @@
 // Before a tab goes dormant, it hands over what could not be read without it.
-import type { ObjectId } from '../../lib/ids.ts';
-import { unwrap } from '../../lib/outcome.ts';
-import { slowTransferMsMax } from '../../limits.ts';
-import { blocksContract, objectsListedMax } from '../../protocol/contracts/blocks.ts';
-import { checkpointType } from '../../protocol/checkpoints/checkpoint.ts';
-import { ledgerContract } from '../../protocol/contracts/ledger.ts';
-import { storesForOthers } from '../../protocol/contracts/membership.ts';
-import { resourcesContract } from '../../protocol/contracts/resources.ts';
-import type { ScopedBus } from '../../service.ts';
+import type { ObjectId } from '../../../lib/ids.ts';
+import { unwrap } from '../../../lib/outcome.ts';
+import { slowTransferMsMax } from '../../../protocol/limits.ts';
+import { blocksContract, objectsListedMax } from '../../../protocol/contracts/blocks.ts';
+import { checkpointType } from '../../../protocol/checkpoints/checkpoint.ts';
+import { ledgerContract } from '../../../protocol/contracts/ledger.ts';
+import { storesForOthers } from '../../../protocol/contracts/membership.ts';
+import { resourcesContract } from '../../../protocol/contracts/resources.ts';
+import type { ScopedBus } from '../../../platform/service.ts';
 import { heldLedgers } from './held-ledgers.ts';
 import type { Targets } from './targets.ts';
 

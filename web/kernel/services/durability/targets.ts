@@ -1,18 +1,18 @@
 // The places that can take a copy (members, other groups and store nodes), and how they are asked.
 import { whileResponsive } from '../../call-watchdog.ts';
-import { findStoreNodes } from '../../find-store-nodes.ts';
-import { GroupCaller } from '../../group-caller.ts';
-import { anySucceeds } from '../../lib/async/any-succeeds.ts';
-import { waitAtMost } from '../../lib/async/wait-at-most.ts';
-import { rankByRendezvous } from '../../lib/distributed/rendezvous-hashing.ts';
-import type { GroupId, ObjectId, PeerId } from '../../lib/ids.ts';
-import { isOutOfSpace, success, type Outcome } from '../../lib/outcome.ts';
-import { slowTransferMsMax } from '../../limits.ts';
-import { blocksContract, objectsPerBackupMax } from '../../protocol/contracts/blocks.ts';
-import { groupsContract, type Neighbour } from '../../protocol/contracts/groups.ts';
-import { membershipContract, type Member } from '../../protocol/contracts/membership.ts';
-import { trackerContract } from '../../protocol/contracts/tracker.ts';
-import type { ScopedBus } from '../../service.ts';
+import { findStoreNodes } from '../../../platform/requests/find-store-nodes.ts';
+import { GroupCaller } from '../../../platform/requests/group-caller.ts';
+import { anySucceeds } from '../../../lib/async/any-succeeds.ts';
+import { waitAtMost } from '../../../lib/async/wait-at-most.ts';
+import { rankByRendezvous } from '../../../lib/distributed/rendezvous-hashing.ts';
+import type { GroupId, ObjectId, PeerId } from '../../../lib/ids.ts';
+import { isOutOfSpace, success, type Outcome } from '../../../lib/outcome.ts';
+import { slowTransferMsMax } from '../../../protocol/limits.ts';
+import { blocksContract, objectsPerBackupMax } from '../../../protocol/contracts/blocks.ts';
+import { groupsContract, type Neighbour } from '../../../protocol/contracts/groups.ts';
+import { membershipContract, type Member } from '../../../protocol/contracts/membership.ts';
+import { trackerContract } from '../../../protocol/contracts/tracker.ts';
+import type { ScopedBus } from '../../../platform/service.ts';
 
 const farGroupsMax = 3;
 /** Any peer can claim to be a store node, so it gets only the time that an honest one would need. */

@@ -1,19 +1,19 @@
 // The copies of what this tab's user has uploaded: files and jobs. Store nodes always get one, and
 // other groups do if this group has too few stores.
-import { findStoreNodes } from '../../find-store-nodes.ts';
-import { isShardable } from '../../formats/job-rules.ts';
-import { anySucceeds } from '../../lib/async/any-succeeds.ts';
-import { evictOldest } from '../../lib/collections/evict-oldest.ts';
-import type { GroupId, JobId, ObjectId } from '../../lib/ids.ts';
-import { unwrap } from '../../lib/outcome.ts';
-import { jobsMax } from '../../limits.ts';
-import type { DurabilityStatus, Subject } from '../../protocol/contracts/durability.ts';
-import { ledgerContract, type JobSummary } from '../../protocol/contracts/ledger.ts';
-import type { Member } from '../../protocol/contracts/membership.ts';
-import type { ScopedBus } from '../../service.ts';
+import { findStoreNodes } from '../../../platform/requests/find-store-nodes.ts';
+import { isShardable } from '../../../protocol/formats/job-rules.ts';
+import { anySucceeds } from '../../../lib/async/any-succeeds.ts';
+import { evictOldest } from '../../../lib/collections/evict-oldest.ts';
+import type { GroupId, JobId, ObjectId } from '../../../lib/ids.ts';
+import { unwrap } from '../../../lib/outcome.ts';
+import { jobsMax } from '../../../protocol/limits.ts';
+import type { DurabilityStatus, Subject } from '../../../protocol/contracts/durability.ts';
+import { ledgerContract, type JobSummary } from '../../../protocol/contracts/ledger.ts';
+import type { Member } from '../../../protocol/contracts/membership.ts';
+import type { ScopedBus } from '../../../platform/service.ts';
 import type { Targets } from './targets.ts';
 import type { UploadQueue } from './upload-queue.ts';
-import { standbysMax } from '../../protocol/jobs/shard.ts';
+import { standbysMax } from '../../../protocol/jobs/shard.ts';
 
 /** How long a job that needs a standby waits for one, before copies in this group count. */
 const standbyWaitMs = 10_000;

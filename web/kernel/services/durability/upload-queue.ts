@@ -1,10 +1,10 @@
 // The uploads that only this browser has. They are offered to other groups until one takes them, or
 // repair has copied them within this group. The queue is on disk, so it outlasts a reload.
-import { assert } from '../../lib/assert.ts';
-import { evictOldest } from '../../lib/collections/evict-oldest.ts';
-import { isHex64, objectId, type ObjectId } from '../../lib/ids.ts';
-import type { Storage } from '../../platform.ts';
-import type { Scope } from '../../runtime/scope.ts';
+import { assert } from '../../../lib/assert.ts';
+import { evictOldest } from '../../../lib/collections/evict-oldest.ts';
+import { isHex64, objectId, type ObjectId } from '../../../lib/ids.ts';
+import type { Storage } from '../../../platform/ports.ts';
+import type { Scope } from '../../../platform/runtime/scope.ts';
 import type { Targets } from './targets.ts';
 
 const keyPrefix = 'durability/';

@@ -1,15 +1,15 @@
 // Adapts a run's dependencies for a check. A check is an ordinary run: it needs the donor's consent
 // and a worker, and stops with them. Only the input of its sandbox differs.
-import { concatBytes, equalBytes } from '../../lib/bytes/bytes.ts';
-import { pack, slicePacked, unpack, type Packed } from '../../lib/bytes/packed-list.ts';
-import { announcedIn } from '../../lib/verification/result-hash.ts';
-import { decodeResultBlob } from '../../formats/result-blob-codec.ts';
-import { encodeValue } from '../../lib/encoding/value-codec.ts';
-import { returnedBytesOf } from '../../lib/verification/without-reports.ts';
-import { itemMsDefault } from '../../limits.ts';
-import type { Check } from '../../protocol/contracts/executor.ts';
-import { isSharedData, sharedFilesOf } from '../../protocol/jobs/job-manifest.ts';
-import type { Range } from '../../protocol/schemas.ts';
+import { concatBytes, equalBytes } from '../../../lib/bytes/bytes.ts';
+import { pack, slicePacked, unpack, type Packed } from '../../../lib/bytes/packed-list.ts';
+import { announcedIn } from '../../../protocol/jobs/result-hash.ts';
+import { decodeResultBlob } from '../../../protocol/formats/result-blob-codec.ts';
+import { encodeValue } from '../../../lib/encoding/value-codec.ts';
+import { returnedBytesOf } from '../../../protocol/verification/without-reports.ts';
+import { itemMsDefault } from '../../../protocol/limits.ts';
+import type { Check } from '../../../protocol/contracts/executor.ts';
+import { isSharedData, sharedFilesOf } from '../../../protocol/jobs/job-manifest.ts';
+import type { Range } from '../../../protocol/schemas.ts';
 import type { RunDeps } from './run-deps.ts';
 import type { SandboxPool } from './sandbox-pool.ts';
 

@@ -1,7 +1,7 @@
 // Decides, after a sandbox dies, whether its first unfinished item is to blame or the rest must be
 // rerun under closer supervision.
-import type { ItemError } from '../../lib/jobs/result-blob.ts';
-import type { SandboxEvent } from '../../protocol/sandbox/sandbox-types.ts';
+import type { ItemError } from '../../../protocol/jobs/result-blob.ts';
+import type { SandboxEvent } from '../../../protocol/sandbox/sandbox-types.ts';
 
 /** How the rest of a run is supervised. */
 export interface Supervision {

@@ -1,17 +1,17 @@
 // Finds out before a run whether its files fit in what the donor may still download today.
-import { blocksContract } from '../../protocol/contracts/blocks.ts';
-import { locateItem } from '../../formats/input-spans.ts';
-import type { JobId, ObjectId } from '../../lib/ids.ts';
-import { unwrap } from '../../lib/outcome.ts';
-import { slowTransferMsMax } from '../../limits.ts';
-import type { executorContract } from '../../protocol/contracts/executor.ts';
+import { blocksContract } from '../../../protocol/contracts/blocks.ts';
+import { locateItem } from '../../../protocol/formats/input-spans.ts';
+import type { JobId, ObjectId } from '../../../lib/ids.ts';
+import { unwrap } from '../../../lib/outcome.ts';
+import { slowTransferMsMax } from '../../../protocol/limits.ts';
+import type { executorContract } from '../../../protocol/contracts/executor.ts';
 import {
   sharedFilesOf,
   type JobInput,
   type JobManifest,
-} from '../../protocol/jobs/job-manifest.ts';
-import type { Range } from '../../protocol/schemas.ts';
-import type { ServiceContext } from '../../service.ts';
+} from '../../../protocol/jobs/job-manifest.ts';
+import type { Range } from '../../../protocol/schemas.ts';
+import type { ServiceContext } from '../../../platform/service.ts';
 import type { JobDataSource } from './job-data-source.ts';
 
 /** With this much left besides the shared files, the exact sizes are not worth looking up. */

@@ -2,18 +2,18 @@
 // it once for each group. The members that need it form a line, by the tickets of Lamport's bakery
 // algorithm. The first downloads from the site. Each of the others reads from the few before it,
 // segment by segment while they arrive there, and checks each against the site's hash.
-import { executorContract } from '../../protocol/contracts/executor.ts';
-import { networkContract } from '../../protocol/contracts/network.ts';
-import { waitAtMost } from '../../lib/async/wait-at-most.ts';
-import { hexOf } from '../../lib/bytes/bytes.ts';
-import { sample } from '../../lib/collections/random-sample.ts';
-import type { PeerId } from '../../lib/ids.ts';
-import type { Transfer } from '../../lib/jobs/activity.ts';
-import type { Runtime } from '../../lib/jobs/runtimes.ts';
-import { FaultError, success, type Outcome } from '../../lib/outcome.ts';
-import type { Platform, SharedEngine } from '../../platform.ts';
-import { storesForOthers, type Member } from '../../protocol/contracts/membership.ts';
-import type { Bus } from '../../service.ts';
+import { executorContract } from '../../../protocol/contracts/executor.ts';
+import { networkContract } from '../../../protocol/contracts/network.ts';
+import { waitAtMost } from '../../../lib/async/wait-at-most.ts';
+import { hexOf } from '../../../lib/bytes/bytes.ts';
+import { sample } from '../../../lib/collections/random-sample.ts';
+import type { PeerId } from '../../../lib/ids.ts';
+import type { Transfer } from '../../../protocol/jobs/activity.ts';
+import type { Runtime } from '../../../protocol/jobs/runtimes.ts';
+import { FaultError, success, type Outcome } from '../../../lib/outcome.ts';
+import type { Platform, SharedEngine } from '../../../platform/ports.ts';
+import { storesForOthers, type Member } from '../../../protocol/contracts/membership.ts';
+import type { Bus } from '../../../platform/service.ts';
 
 const sourcesMax = 3;
 /**

@@ -1,11 +1,11 @@
 // Calls the user's own code once with a list of values: to reduce collected results, or to generate
 // a job's input.
-import { concatBytes } from '../../lib/bytes/bytes.ts';
-import { FaultError } from '../../lib/outcome.ts';
-import { unpack } from '../../lib/bytes/packed-list.ts';
-import { bufferBytesMax, evaluationBytesMax } from '../../limits.ts';
-import type { Platform } from '../../platform.ts';
-import type { SandboxEvent } from '../../protocol/sandbox/sandbox-types.ts';
+import { concatBytes } from '../../../lib/bytes/bytes.ts';
+import { FaultError } from '../../../lib/outcome.ts';
+import { unpack } from '../../../lib/bytes/packed-list.ts';
+import { bufferBytesMax, evaluationBytesMax } from '../../../protocol/limits.ts';
+import type { Platform } from '../../../platform/ports.ts';
+import type { SandboxEvent } from '../../../protocol/sandbox/sandbox-types.ts';
 import { openLocalSandbox, type LocalCode } from './local-sandbox.ts';
 import type { SandboxHandle } from './sandbox-pool.ts';
 

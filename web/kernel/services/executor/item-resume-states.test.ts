@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
-import { objectId } from '../../lib/ids.ts';
-import { FaultError } from '../../lib/outcome.ts';
-import type { SandboxSpan, SavedStateChunk } from '../../protocol/sandbox/sandbox-types.ts';
+import { objectId } from '../../../lib/ids.ts';
+import { FaultError } from '../../../lib/outcome.ts';
+import type { SandboxSpan, SavedStateChunk } from '../../../protocol/sandbox/sandbox-types.ts';
 import { ItemStates, type RemoteItemState } from './item-resume-states.ts';
 
 const bytes = (value: number) => Uint8Array.of(value);

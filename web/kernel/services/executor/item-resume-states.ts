@@ -4,16 +4,16 @@
 // An item resumes from its own latest state, else from the furthest available remote one, else from
 // scratch. If it fails after resuming, it falls back to the next of these, so no item fails because
 // of a checkpoint.
-import type { ObjectId } from '../../lib/ids.ts';
-import { resumeNotice } from '../../lib/jobs/resume-notice.ts';
+import type { ObjectId } from '../../../lib/ids.ts';
+import { resumeNotice } from '../../../protocol/jobs/resume-notice.ts';
 import {
   incrementBytesMax,
   withMerge,
   type Chain,
   type Merge,
-} from '../../protocol/checkpoints/chain.ts';
-import type { Checkpoint } from '../../protocol/checkpoints/checkpoint.ts';
-import type { SandboxSpan, SavedStateChunk } from '../../protocol/sandbox/sandbox-types.ts';
+} from '../../../protocol/checkpoints/chain.ts';
+import type { Checkpoint } from '../../../protocol/checkpoints/checkpoint.ts';
+import type { SandboxSpan, SavedStateChunk } from '../../../protocol/sandbox/sandbox-types.ts';
 
 export interface RemoteItemState {
   readonly item: number;

@@ -1,9 +1,9 @@
 // Measures how long this tab's latest items took, for the roster's comparison of machines.
-import { evictOldest } from '../../lib/collections/evict-oldest.ts';
-import type { JobId } from '../../lib/ids.ts';
-import type { Clock } from '../../platform.ts';
-import type { ItemTime } from '../../protocol/contracts/executor.ts';
-import type { SandboxResults } from '../../protocol/sandbox/sandbox-types.ts';
+import { evictOldest } from '../../../lib/collections/evict-oldest.ts';
+import type { JobId } from '../../../lib/ids.ts';
+import type { Clock } from '../../../platform/ports.ts';
+import type { ItemTime } from '../../../protocol/contracts/executor.ts';
+import type { SandboxResults } from '../../../protocol/sandbox/sandbox-types.ts';
 
 // The mean covers at least this time and this many items, so it follows a change within seconds,
 // but not a single item.

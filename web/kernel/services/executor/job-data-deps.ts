@@ -1,15 +1,15 @@
 // The dependencies through which a run reads its job's manifest, code, input and shared files.
-import { FaultError } from '../../lib/outcome.ts';
-import { joinPieces } from '../../lib/jobs/item-pieces.ts';
-import { itemBytesMaxOf } from '../../lib/jobs/item-size.ts';
-import { hasTrait } from '../../lib/jobs/runtimes.ts';
+import { FaultError } from '../../../lib/outcome.ts';
+import { joinPieces } from '../../../protocol/jobs/item-pieces.ts';
+import { itemBytesMaxOf } from '../../../protocol/jobs/item-size.ts';
+import { hasTrait } from '../../../protocol/jobs/runtimes.ts';
 import {
   isStoppable,
   sharedFilesOf,
   type JobManifest,
   type SharedFile,
-} from '../../protocol/jobs/job-manifest.ts';
-import { preloadedModulesOf } from '../../protocol/jobs/validate-layer-modules.ts';
+} from '../../../protocol/jobs/job-manifest.ts';
+import { preloadedModulesOf } from '../../../protocol/jobs/validate-layer-modules.ts';
 import type { RunDeps } from './run-deps.ts';
 import { createSharedFileReader } from './shared-file-reader.ts';
 import type { JobDataSource } from './job-data-source.ts';

@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest';
-import { objectId, type ObjectId } from '../../lib/ids.ts';
-import { success } from '../../lib/outcome.ts';
-import type { Bus } from '../../service.ts';
+import { objectId, type ObjectId } from '../../../lib/ids.ts';
+import { success } from '../../../lib/outcome.ts';
+import type { Bus } from '../../../platform/service.ts';
 import { hexNumber } from '../../testing/fake-jobs.ts';
-import type { Operation } from '../../protocol/contract.ts';
+import type { Operation } from '../../../protocol/contract.ts';
 import { cachedCodesMax, cachedSegmentsMax, JobDataSource } from './job-data-source.ts';
 
 const hash = hexNumber(0);

@@ -1,27 +1,27 @@
 // Fetches and caches a run's manifest, code and input from the ledger and blocks services.
-import { concatBytes } from '../../lib/bytes/bytes.ts';
-import type { JobId, ObjectId } from '../../lib/ids.ts';
-import { FaultError, unwrap } from '../../lib/outcome.ts';
-import { slowTransferMsMax, stateBytesMax } from '../../limits.ts';
-import { parse } from '../../lib/encoding/fast-validate.ts';
-import { hash53 } from '../../lib/distributed/rendezvous-hashing.ts';
-import { forEachConcurrently } from '../../lib/async/for-each-concurrently.ts';
-import { SharedTransfers } from '../../lib/async/shared-transfers.ts';
-import { decodeWire } from '../../lib/encoding/wire-codec.ts';
-import { blocksContract } from '../../protocol/contracts/blocks.ts';
-import { ledgerContract } from '../../protocol/contracts/ledger.ts';
+import { concatBytes } from '../../../lib/bytes/bytes.ts';
+import type { JobId, ObjectId } from '../../../lib/ids.ts';
+import { FaultError, unwrap } from '../../../lib/outcome.ts';
+import { slowTransferMsMax, stateBytesMax } from '../../../protocol/limits.ts';
+import { parse } from '../../../lib/encoding/fast-validate.ts';
+import { hash53 } from '../../../lib/distributed/rendezvous-hashing.ts';
+import { forEachConcurrently } from '../../../lib/async/for-each-concurrently.ts';
+import { SharedTransfers } from '../../../lib/async/shared-transfers.ts';
+import { decodeWire } from '../../../lib/encoding/wire-codec.ts';
+import { blocksContract } from '../../../protocol/contracts/blocks.ts';
+import { ledgerContract } from '../../../protocol/contracts/ledger.ts';
 import {
   jobManifestSchema,
   type InputBatch,
   type JobInput,
   type JobManifest,
-} from '../../protocol/jobs/job-manifest.ts';
-import type { ObjectManifest } from '../../protocol/objects/object-manifest.ts';
-import type { Bus } from '../../service.ts';
+} from '../../../protocol/jobs/job-manifest.ts';
+import type { ObjectManifest } from '../../../protocol/objects/object-manifest.ts';
+import type { Bus } from '../../../platform/service.ts';
 import { WeightedLruCache } from './lru-cache.ts';
-import type { Range } from '../../protocol/schemas.ts';
-import { readCarrier, type SegmentReader } from '../../formats/input-spans.ts';
-import type { PieceSource } from '../../lib/jobs/item-pieces.ts';
+import type { Range } from '../../../protocol/schemas.ts';
+import { readCarrier, type SegmentReader } from '../../../protocol/formats/input-spans.ts';
+import type { PieceSource } from '../../../protocol/jobs/item-pieces.ts';
 import type { SharedObject } from './shared-file-reader.ts';
 
 const cachedJobsMax = 16;

@@ -1,13 +1,13 @@
 // Handles requests to run the user's own code outside the queue: evaluations and trials. They need
 // no consent to donate, and no worker slot.
-import type { ObjectId } from '../../lib/ids.ts';
-import type { Loading } from '../../lib/jobs/activity.ts';
-import { FaultError } from '../../lib/outcome.ts';
-import { unpack } from '../../lib/bytes/packed-list.ts';
-import { encodeValue } from '../../lib/encoding/value-codec.ts';
-import type { Platform } from '../../platform.ts';
-import type { executorContract } from '../../protocol/contracts/executor.ts';
-import { WithBuffers, type Handlers } from '../../service.ts';
+import type { ObjectId } from '../../../lib/ids.ts';
+import type { Loading } from '../../../protocol/jobs/activity.ts';
+import { FaultError } from '../../../lib/outcome.ts';
+import { unpack } from '../../../lib/bytes/packed-list.ts';
+import { encodeValue } from '../../../lib/encoding/value-codec.ts';
+import type { Platform } from '../../../platform/ports.ts';
+import type { executorContract } from '../../../protocol/contracts/executor.ts';
+import { WithBuffers, type Handlers } from '../../../platform/service.ts';
 import { localRunsMax, evaluate, listOfPacks } from './evaluate-own-code.ts';
 import { SandboxHandle } from './sandbox-pool.ts';
 import type { SharedObject } from './shared-file-reader.ts';

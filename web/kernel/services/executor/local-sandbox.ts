@@ -1,21 +1,21 @@
 // Opens a sandbox for the user's own code outside any job: a trial run or an evaluation.
-import { FaultError, type Outcome } from '../../lib/outcome.ts';
-import { defaultRuntime } from '../../lib/jobs/runtimes.ts';
-import type { Loading } from '../../lib/jobs/activity.ts';
-import type { Platform, SandboxInstance } from '../../platform.ts';
-import type { OwnProgram } from '../../protocol/contracts/executor.ts';
+import { FaultError, type Outcome } from '../../../lib/outcome.ts';
+import { defaultRuntime } from '../../../protocol/jobs/runtimes.ts';
+import type { Loading } from '../../../protocol/jobs/activity.ts';
+import type { Platform, SandboxInstance } from '../../../platform/ports.ts';
+import type { OwnProgram } from '../../../protocol/contracts/executor.ts';
 import {
   listedFileOf,
   type SandboxEvent,
   type SandboxJob,
-} from '../../protocol/sandbox/sandbox-types.ts';
+} from '../../../protocol/sandbox/sandbox-types.ts';
 import {
   createSharedFileReader,
   type SharedObject,
   type SharedSource,
   withProgress,
 } from './shared-file-reader.ts';
-import type { ObjectId } from '../../lib/ids.ts';
+import type { ObjectId } from '../../../lib/ids.ts';
 
 export interface LocalCode {
   readonly program: OwnProgram;

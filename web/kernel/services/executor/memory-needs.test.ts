@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { jobId } from '../../lib/ids.ts';
+import { jobId } from '../../../lib/ids.ts';
 import { MemoryNeeds, runsPerHalving } from './memory-needs.ts';
 
 test('one large item does not set the expectation for good', () => {

@@ -1,8 +1,8 @@
 // What this tab has learnt about the memory that one worker of each job takes.
-import { evictOldest } from '../../lib/collections/evict-oldest.ts';
-import type { JobId } from '../../lib/ids.ts';
-import { memoryNeedsMax, type MemoryNeed } from '../../protocol/contracts/executor.ts';
-import { workerMiB } from '../../protocol/contracts/resources.ts';
+import { evictOldest } from '../../../lib/collections/evict-oldest.ts';
+import type { JobId } from '../../../lib/ids.ts';
+import { memoryNeedsMax, type MemoryNeed } from '../../../protocol/contracts/executor.ts';
+import { workerMiB } from '../../../protocol/contracts/resources.ts';
 
 /** Expectations fade, so that one large item does not hold back its job for good. */
 export const runsPerHalving = 32;

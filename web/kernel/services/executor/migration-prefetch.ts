@@ -1,12 +1,12 @@
 // Prepares for an item that is migrating here: loads its programs and state into a sandbox while it
 // still runs elsewhere. Handles one item at a time, which bounds the memory that another member can
 // make this tab use.
-import { totalLength } from '../../lib/bytes/buffer-list.ts';
-import type { JobId, ObjectId } from '../../lib/ids.ts';
-import { FaultError } from '../../lib/outcome.ts';
-import { isIsolated } from '../../lib/jobs/runtimes.ts';
-import { stateBytesMax } from '../../limits.ts';
-import { Timer } from '../../runtime/timer.ts';
+import { totalLength } from '../../../lib/bytes/buffer-list.ts';
+import type { JobId, ObjectId } from '../../../lib/ids.ts';
+import { FaultError } from '../../../lib/outcome.ts';
+import { isIsolated } from '../../../protocol/jobs/runtimes.ts';
+import { stateBytesMax } from '../../../protocol/limits.ts';
+import { Timer } from '../../../platform/runtime/timer.ts';
 import type { RunDeps } from './run-deps.ts';
 import { loadableOf } from './sandbox-input.ts';
 import { SandboxHandle } from './sandbox-pool.ts';

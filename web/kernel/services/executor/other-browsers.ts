@@ -1,7 +1,7 @@
 // Decides what a donor in WebKit does with an item that exceeds its limits, such as its small
 // stack. Pure.
-import type { Member } from '../../protocol/contracts/membership.ts';
-import { isChecked, type JobManifest } from '../../protocol/jobs/job-manifest.ts';
+import type { Member } from '../../../protocol/contracts/membership.ts';
+import { isChecked, type JobManifest } from '../../../protocol/jobs/job-manifest.ts';
 
 const donatesInOtherBrowser = ({ status, offer }: Member) =>
   status === 'alive' && offer !== null && offer.state !== 'off' && !offer.sandbox.webKit;

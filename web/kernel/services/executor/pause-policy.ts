@@ -1,6 +1,6 @@
 // Decides whether interrupted runs may stay in memory.
-import { pausedRunMsMax } from '../../limits.ts';
-import type { Reason, ResourceState } from '../../protocol/contracts/resources.ts';
+import { pausedRunMsMax } from '../../../protocol/limits.ts';
+import type { Reason, ResourceState } from '../../../protocol/contracts/resources.ts';
 
 /**
  * The donor has asked to be left alone, or needs the memory. A frozen page runs no timers, so it

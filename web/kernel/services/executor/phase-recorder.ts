@@ -1,11 +1,11 @@
 // Records what this tab's time goes to besides computing, job by job, and attaches that to the job's
 // next result. So it costs no events of its own, and what follows a donor's last result is not reported.
-import { evictOldest } from '../../lib/collections/evict-oldest.ts';
-import { countItems, subtract, takeLast } from '../../lib/collections/range-list.ts';
-import { makePeerId, type JobId } from '../../lib/ids.ts';
-import type { Clock } from '../../platform.ts';
-import { computeTimeByDonor } from '../../protocol/checkpoints/checkpoint.ts';
-import { longestPhases, type AbandonedRun, type Phase } from '../../protocol/jobs/phases.ts';
+import { evictOldest } from '../../../lib/collections/evict-oldest.ts';
+import { countItems, subtract, takeLast } from '../../../lib/collections/range-list.ts';
+import { makePeerId, type JobId } from '../../../lib/ids.ts';
+import type { Clock } from '../../../platform/ports.ts';
+import { computeTimeByDonor } from '../../../protocol/checkpoints/checkpoint.ts';
+import { longestPhases, type AbandonedRun, type Phase } from '../../../protocol/jobs/phases.ts';
 import type { CollectedBlob } from './result-collector.ts';
 import type { Run, RunResult } from './run.ts';
 

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { jobId } from '../../lib/ids.ts';
-import type { SandboxJob } from '../../protocol/sandbox/sandbox-types.ts';
+import { jobId } from '../../../lib/ids.ts';
+import type { SandboxJob } from '../../../protocol/sandbox/sandbox-types.ts';
 import { PollPolicy } from './poll-policy.ts';
 
 test('the slow first item after a reload does not bring the polls back, but slower items do', () => {

@@ -1,9 +1,9 @@
 // Decides which JavaScript jobs get safepoint polls. They let a synchronous item pause, but slow its
 // loops, so a job loses them once its items have proven short enough to stop between two.
-import { evictOldest } from '../../lib/collections/evict-oldest.ts';
-import type { JobId } from '../../lib/ids.ts';
-import { pausedItemMsMin } from '../../limits.ts';
-import type { SandboxJob } from '../../protocol/sandbox/sandbox-types.ts';
+import { evictOldest } from '../../../lib/collections/evict-oldest.ts';
+import type { JobId } from '../../../lib/ids.ts';
+import { pausedItemMsMin } from '../../../protocol/limits.ts';
+import type { SandboxJob } from '../../../protocol/sandbox/sandbox-types.ts';
 
 /** A shorter item ends within the deadline for pausing. */
 const shortItemMsMax = 50;

@@ -1,9 +1,9 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { eventId } from '../../lib/ids.ts';
-import { decodeResultBlob } from '../../formats/result-blob-codec.ts';
-import type { SandboxResults } from '../../protocol/sandbox/sandbox-types.ts';
-import { logBytesPerPartMax } from '../../limits.ts';
+import { eventId } from '../../../lib/ids.ts';
+import { decodeResultBlob } from '../../../protocol/formats/result-blob-codec.ts';
+import type { SandboxResults } from '../../../protocol/sandbox/sandbox-types.ts';
+import { logBytesPerPartMax } from '../../../protocol/limits.ts';
 import { blobBytesMax, ResultCollector } from './result-collector.ts';
 
 function results(

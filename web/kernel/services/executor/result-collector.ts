@@ -1,14 +1,14 @@
 // Collects a run's results into blobs: one per sequence of consecutive items from one input batch,
 // split where it would grow too large to transfer.
-import type { EventId } from '../../lib/ids.ts';
-import { encodeResultBlob } from '../../formats/result-blob-codec.ts';
-import type { ItemError, ItemLog } from '../../lib/jobs/result-blob.ts';
-import { logBytesPerPartMax } from '../../limits.ts';
-import type { SandboxResults, SandboxSpan } from '../../protocol/sandbox/sandbox-types.ts';
-import type { Checkpoint } from '../../protocol/checkpoints/checkpoint.ts';
-import type { Range } from '../../protocol/schemas.ts';
-import { FileUses } from '../../lib/usage/sandbox-metering.ts';
-import { addUsed, type ResourceUsage } from '../../lib/usage/resource-usage.ts';
+import type { EventId } from '../../../lib/ids.ts';
+import { encodeResultBlob } from '../../../protocol/formats/result-blob-codec.ts';
+import type { ItemError, ItemLog } from '../../../protocol/jobs/result-blob.ts';
+import { logBytesPerPartMax } from '../../../protocol/limits.ts';
+import type { SandboxResults, SandboxSpan } from '../../../protocol/sandbox/sandbox-types.ts';
+import type { Checkpoint } from '../../../protocol/checkpoints/checkpoint.ts';
+import type { Range } from '../../../protocol/schemas.ts';
+import { FileUses } from '../../../protocol/usage/sandbox-metering.ts';
+import { addUsed, type ResourceUsage } from '../../../protocol/usage/resource-usage.ts';
 
 /** A larger result gets a blob of its own. */
 export const blobBytesMax = 4 * 1024 * 1024;

@@ -1,12 +1,12 @@
 // What a run needs from the rest of the executor.
-import type { JobId, ObjectId } from '../../lib/ids.ts';
-import type { Layer } from '../../lib/jobs/syscall-layer-types.ts';
-import type { Loading } from '../../lib/jobs/activity.ts';
-import type { Clock, Sandbox } from '../../platform.ts';
-import type { InputBatch, JobInput, JobManifest } from '../../protocol/jobs/job-manifest.ts';
-import type { SandboxSpan } from '../../protocol/sandbox/sandbox-types.ts';
-import type { Range } from '../../protocol/schemas.ts';
-import type { ItemJoiner, SegmentReader } from '../../formats/input-spans.ts';
+import type { JobId, ObjectId } from '../../../lib/ids.ts';
+import type { Layer } from '../../../protocol/jobs/syscall-layer-types.ts';
+import type { Loading } from '../../../protocol/jobs/activity.ts';
+import type { Clock, Sandbox } from '../../../platform/ports.ts';
+import type { InputBatch, JobInput, JobManifest } from '../../../protocol/jobs/job-manifest.ts';
+import type { SandboxSpan } from '../../../protocol/sandbox/sandbox-types.ts';
+import type { Range } from '../../../protocol/schemas.ts';
+import type { ItemJoiner, SegmentReader } from '../../../protocol/formats/input-spans.ts';
 import type { RunInput } from './download-size.ts';
 import type { ItemTimeMeter } from './item-time-meter.ts';
 import type { LoadableJob, SandboxPool } from './sandbox-pool.ts';

@@ -1,8 +1,8 @@
 // Publishes the status of this tab's runs, and reports their number to the resources service.
-import type { executorContract } from '../../protocol/contracts/executor.ts';
-import { resourcesContract } from '../../protocol/contracts/resources.ts';
-import { Timer } from '../../runtime/timer.ts';
-import type { ServiceContext } from '../../service.ts';
+import type { executorContract } from '../../../protocol/contracts/executor.ts';
+import { resourcesContract } from '../../../protocol/contracts/resources.ts';
+import { Timer } from '../../../platform/runtime/timer.ts';
+import type { ServiceContext } from '../../../platform/service.ts';
 import type { Run } from './run.ts';
 
 const publishEveryMs = 200;

@@ -1,13 +1,13 @@
 // Tracks this tab's runs, and which of them hold a core or wait for one. Paused runs wait at the
 // front of the queue.
-import { assert } from '../../lib/assert.ts';
-import type { RecordId } from '../../lib/ids.ts';
-import { staysWarm } from '../../lib/jobs/runtimes.ts';
+import { assert } from '../../../lib/assert.ts';
+import type { RecordId } from '../../../lib/ids.ts';
+import { staysWarm } from '../../../protocol/jobs/runtimes.ts';
 import type { Run } from './run.ts';
 import { SharedCores } from './shared-cores.ts';
 import type { SharedMemory } from './shared-memory.ts';
 import { runsToAdmit, runsToEvict, type RunTicket } from './run-admission.ts';
-import type { Clock } from '../../platform.ts';
+import type { Clock } from '../../../platform/ports.ts';
 
 export interface RunLimits {
   readonly workers: number;

@@ -1,6 +1,6 @@
 // Converts a run's results and saved state to reply bodies, which refer to their bytes by buffer
 // index.
-import type { Range } from '../../protocol/schemas.ts';
+import type { Range } from '../../../protocol/schemas.ts';
 import type { CollectedBlob } from './result-collector.ts';
 import type { TimedBlob } from './phase-recorder.ts';
 import type { LocalItemState } from './item-resume-states.ts';

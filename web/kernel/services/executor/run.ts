@@ -2,32 +2,32 @@
 // (worker-slot.ts). If a sandbox dies and the culprit is not certain, the rest is rerun under
 // closer supervision. After `shorten`, later items are not started, and any that the sandbox has
 // started die with it. Items are timed by the slot's `workerMs`, which leaves out pauses.
-import { isBrowserLimit } from '../../lib/jobs/browser-limits.ts';
-import { withReadAhead } from '../../lib/async/with-read-ahead.ts';
-import { FaultError } from '../../lib/outcome.ts';
+import { isBrowserLimit } from '../../../protocol/jobs/browser-limits.ts';
+import { withReadAhead } from '../../../lib/async/with-read-ahead.ts';
+import { FaultError } from '../../../lib/outcome.ts';
 import {
   isInterpreterCrash,
   isSpentInterpreter,
   spentByUncaught,
-} from '../../lib/jobs/interpreter-crash.ts';
-import type { Loading, Transfer } from '../../lib/jobs/activity.ts';
-import { itemBytesMaxOf } from '../../lib/jobs/item-size.ts';
-import type { JobId, RecordId } from '../../lib/ids.ts';
-import { pausedItemMsMin, sandboxCrashesMax } from '../../limits.ts';
-import type { Merge } from '../../protocol/checkpoints/chain.ts';
-import type { RunOutcome, Running, SaveKind } from '../../protocol/contracts/executor.ts';
+} from '../../../protocol/jobs/interpreter-crash.ts';
+import type { Loading, Transfer } from '../../../protocol/jobs/activity.ts';
+import { itemBytesMaxOf } from '../../../protocol/jobs/item-size.ts';
+import type { JobId, RecordId } from '../../../lib/ids.ts';
+import { pausedItemMsMin, sandboxCrashesMax } from '../../../protocol/limits.ts';
+import type { Merge } from '../../../protocol/checkpoints/chain.ts';
+import type { RunOutcome, Running, SaveKind } from '../../../protocol/contracts/executor.ts';
 import {
   largeItemBytesOf,
   isStoppable,
   type JobManifest,
   type Rerun,
-} from '../../protocol/jobs/job-manifest.ts';
-import type { Layer } from '../../lib/jobs/syscall-layer-types.ts';
-import type { SandboxEvent, SandboxSpan } from '../../protocol/sandbox/sandbox-types.ts';
-import type { Range } from '../../protocol/schemas.ts';
+} from '../../../protocol/jobs/job-manifest.ts';
+import type { Layer } from '../../../protocol/jobs/syscall-layer-types.ts';
+import type { SandboxEvent, SandboxSpan } from '../../../protocol/sandbox/sandbox-types.ts';
+import type { Range } from '../../../protocol/schemas.ts';
 import { blameError, judgeCrash, type CrashCause } from './crash-blame.ts';
-import { indexBytes, readIndices } from '../../formats/rerun-indices.ts';
-import { batchSpans, type BatchSpan } from '../../formats/input-spans.ts';
+import { indexBytes, readIndices } from '../../../protocol/formats/rerun-indices.ts';
+import { batchSpans, type BatchSpan } from '../../../protocol/formats/input-spans.ts';
 import { ResultCollector, sliceResults, type CollectedBlob } from './result-collector.ts';
 import type { RunDeps } from './run-deps.ts';
 import { RunningSpan } from './running-span.ts';
@@ -37,8 +37,8 @@ import { withProgress } from './shared-file-reader.ts';
 import { mayShareSandbox, reuseKeyOf } from './sharing-keys.ts';
 import { noSandboxError, RunEndError, WorkerSlot } from './worker-slot.ts';
 import { ItemStates, type RemoteItemState, type LocalItemState } from './item-resume-states.ts';
-import { intersect } from '../../lib/collections/range-list.ts';
-import { RangeSet } from '../../lib/collections/range-map.ts';
+import { intersect } from '../../../lib/collections/range-list.ts';
+import { RangeSet } from '../../../lib/collections/range-map.ts';
 
 /** A run that has collected this much, or lost too many sandboxes, ends early with what it has. */
 export const runResultBytesMax = 48 * 1024 * 1024;

@@ -2,13 +2,13 @@
 //
 //   computing --pause--> pausing --the sandbox has stopped--> paused --resume--> computing
 //      stop() in any of these: a stoppable program is `saving` first, and other code is killed
-import { assert } from '../../lib/assert.ts';
-import type { Layer } from '../../lib/jobs/syscall-layer-types.ts';
-import { pausedRunMsMax } from '../../limits.ts';
-import type { Clock } from '../../platform.ts';
-import type { Running } from '../../protocol/contracts/executor.ts';
-import type { SavedStateChunk } from '../../protocol/sandbox/sandbox-types.ts';
-import { Timer } from '../../runtime/timer.ts';
+import { assert } from '../../../lib/assert.ts';
+import type { Layer } from '../../../protocol/jobs/syscall-layer-types.ts';
+import { pausedRunMsMax } from '../../../protocol/limits.ts';
+import type { Clock } from '../../../platform/ports.ts';
+import type { Running } from '../../../protocol/contracts/executor.ts';
+import type { SavedStateChunk } from '../../../protocol/sandbox/sandbox-types.ts';
+import { Timer } from '../../../platform/runtime/timer.ts';
 import type { LoadedSandbox } from './sandbox-pool.ts';
 
 type SpanState =

@@ -1,16 +1,16 @@
 // Converts a job's manifest and input to what its sandbox receives.
-import type { JobId } from '../../lib/ids.ts';
-import { itemBytesMaxOf } from '../../lib/jobs/item-size.ts';
-import { hasFormerIntegers, hasFormerValues } from '../../formats/job-rules.ts';
-import { semanticsOf } from '../../protocol/sandbox/clock-and-seed-semantics.ts';
+import type { JobId } from '../../../lib/ids.ts';
+import { itemBytesMaxOf } from '../../../protocol/jobs/item-size.ts';
+import { hasFormerIntegers, hasFormerValues } from '../../../protocol/formats/job-rules.ts';
+import { semanticsOf } from '../../../protocol/sandbox/clock-and-seed-semantics.ts';
 import {
   hasCheckpoints,
   sharedFilesOf,
   type JobManifest,
-} from '../../protocol/jobs/job-manifest.ts';
-import { preloadedModulesOf } from '../../protocol/jobs/validate-layer-modules.ts';
-import { listedFileOf, type SandboxSpan } from '../../protocol/sandbox/sandbox-types.ts';
-import type { InputSpan } from '../../formats/input-spans.ts';
+} from '../../../protocol/jobs/job-manifest.ts';
+import { preloadedModulesOf } from '../../../protocol/jobs/validate-layer-modules.ts';
+import { listedFileOf, type SandboxSpan } from '../../../protocol/sandbox/sandbox-types.ts';
+import type { InputSpan } from '../../../protocol/formats/input-spans.ts';
 import type { RunDeps } from './run-deps.ts';
 import type { LoadableJob } from './sandbox-pool.ts';
 import { codeCacheKeyOf } from './sharing-keys.ts';

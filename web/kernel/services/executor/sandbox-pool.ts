@@ -1,11 +1,17 @@
 // Pools this tab's sandboxes. One that has finished a run stays open for a while for the next run
 // of the same job. Another job with the same `reuseKey` may take it over, once it is rewound.
-import { evictOldest } from '../../lib/collections/evict-oldest.ts';
-import type { JobId } from '../../lib/ids.ts';
-import { failure, success, type Outcome } from '../../lib/outcome.ts';
-import { staysWarm } from '../../lib/jobs/runtimes.ts';
-import type { Clock, LoadNextJob, Sandbox, SandboxHost, SandboxInstance } from '../../platform.ts';
-import type { MemoryUse } from '../../protocol/sandbox/memory-use.ts';
+import { evictOldest } from '../../../lib/collections/evict-oldest.ts';
+import type { JobId } from '../../../lib/ids.ts';
+import { failure, success, type Outcome } from '../../../lib/outcome.ts';
+import { staysWarm } from '../../../protocol/jobs/runtimes.ts';
+import type {
+  Clock,
+  LoadNextJob,
+  Sandbox,
+  SandboxHost,
+  SandboxInstance,
+} from '../../../platform/ports.ts';
+import type { MemoryUse } from '../../../protocol/sandbox/memory-use.ts';
 import type {
   Pace,
   ProbeMeasurement,
@@ -13,9 +19,9 @@ import type {
   SandboxEvent,
   SandboxJob,
   SandboxSpan,
-} from '../../protocol/sandbox/sandbox-types.ts';
-import { LoadTimeouts } from '../../protocol/sandbox/load-timeouts.ts';
-import { Timer } from '../../runtime/timer.ts';
+} from '../../../protocol/sandbox/sandbox-types.ts';
+import { LoadTimeouts } from '../../../protocol/sandbox/load-timeouts.ts';
+import { Timer } from '../../../platform/runtime/timer.ts';
 import { PollPolicy } from './poll-policy.ts';
 import { openSandboxesMax } from './sandbox-retention.ts';
 import type { MemoryTenant, SharedMemory } from './shared-memory.ts';

@@ -3,32 +3,32 @@ import {
   spentByUncaught,
   spentInterpreter,
   stackOverflow,
-} from '../../lib/jobs/interpreter-crash.ts';
-import { concatBytes, hexOf } from '../../lib/bytes/bytes.ts';
-import { eventId, jobId, makePeerId, objectId, recordId, groupId } from '../../lib/ids.ts';
-import { FaultError, unwrap, type Outcome } from '../../lib/outcome.ts';
-import { pack } from '../../lib/bytes/packed-list.ts';
-import { decodeResultBlob } from '../../formats/result-blob-codec.ts';
-import { encodeValue } from '../../lib/encoding/value-codec.ts';
+} from '../../../protocol/jobs/interpreter-crash.ts';
+import { concatBytes, hexOf } from '../../../lib/bytes/bytes.ts';
+import { eventId, jobId, makePeerId, objectId, recordId, groupId } from '../../../lib/ids.ts';
+import { FaultError, unwrap, type Outcome } from '../../../lib/outcome.ts';
+import { pack } from '../../../lib/bytes/packed-list.ts';
+import { decodeResultBlob } from '../../../protocol/formats/result-blob-codec.ts';
+import { encodeValue } from '../../../lib/encoding/value-codec.ts';
 import { decodeValue } from '../../../data/values/decode-value.ts';
-import { encodeWire } from '../../lib/encoding/wire-codec.ts';
+import { encodeWire } from '../../../lib/encoding/wire-codec.ts';
 import { Dispatcher } from '../../dispatcher.ts';
-import { pausedItemMsMin, pausedRunMsMax } from '../../limits.ts';
-import { memoryStorage } from '../../memory-storage.ts';
-import type { Platform } from '../../platform.ts';
-import type { Contract } from '../../protocol/contract.ts';
-import { blocksContract } from '../../protocol/contracts/blocks.ts';
+import { pausedItemMsMin, pausedRunMsMax } from '../../../protocol/limits.ts';
+import { memoryStorage } from '../../../platform/memory-storage.ts';
+import type { Platform } from '../../../platform/ports.ts';
+import type { Contract } from '../../../protocol/contract.ts';
+import { blocksContract } from '../../../protocol/contracts/blocks.ts';
 import {
   executorContract,
   type RunOutcome,
   type Running,
-} from '../../protocol/contracts/executor.ts';
-import { ledgerContract } from '../../protocol/contracts/ledger.ts';
-import { resourcesContract, type WorkerCounts } from '../../protocol/contracts/resources.ts';
-import type { InputBatch, JobManifest } from '../../protocol/jobs/job-manifest.ts';
-import type { Answer } from '../../protocol/transport/message.ts';
+} from '../../../protocol/contracts/executor.ts';
+import { ledgerContract } from '../../../protocol/contracts/ledger.ts';
+import { resourcesContract, type WorkerCounts } from '../../../protocol/contracts/resources.ts';
+import type { InputBatch, JobManifest } from '../../../protocol/jobs/job-manifest.ts';
+import type { Answer } from '../../../protocol/transport/message.ts';
 import { SecurityManager } from '../../security-manager.ts';
-import { WithBuffers, type Service } from '../../service.ts';
+import { WithBuffers, type Service } from '../../../platform/service.ts';
 import { fakeResourceState, type ResourceChanges } from '../../testing/fake-resources.ts';
 import {
   rewindMs,

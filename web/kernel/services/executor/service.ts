@@ -1,16 +1,16 @@
 // The executor service: runs claimed parts in sandboxes. It prefetches their input, waits for a
 // worker that the donor allows, and pauses or stops them the moment the donor returns.
-import { evictOldest } from '../../lib/collections/evict-oldest.ts';
-import type { JobId } from '../../lib/ids.ts';
-import { FaultError } from '../../lib/outcome.ts';
-import { executorContract } from '../../protocol/contracts/executor.ts';
-import { ledgerContract, type JobSummary } from '../../protocol/contracts/ledger.ts';
-import { membershipContract } from '../../protocol/contracts/membership.ts';
-import { resourcesContract } from '../../protocol/contracts/resources.ts';
-import type { Layer } from '../../lib/jobs/syscall-layer-types.ts';
-import type { Pace } from '../../protocol/sandbox/sandbox-types.ts';
-import { AwakeClock } from '../../runtime/awake-clock.ts';
-import { WithBuffers, type ServiceFactory } from '../../service.ts';
+import { evictOldest } from '../../../lib/collections/evict-oldest.ts';
+import type { JobId } from '../../../lib/ids.ts';
+import { FaultError } from '../../../lib/outcome.ts';
+import { executorContract } from '../../../protocol/contracts/executor.ts';
+import { ledgerContract, type JobSummary } from '../../../protocol/contracts/ledger.ts';
+import { membershipContract } from '../../../protocol/contracts/membership.ts';
+import { resourcesContract } from '../../../protocol/contracts/resources.ts';
+import type { Layer } from '../../../protocol/jobs/syscall-layer-types.ts';
+import type { Pace } from '../../../protocol/sandbox/sandbox-types.ts';
+import { AwakeClock } from '../../../platform/runtime/awake-clock.ts';
+import { WithBuffers, type ServiceFactory } from '../../../platform/service.ts';
 import { MigrationPrefetch } from './migration-prefetch.ts';
 import { runDepsOfCheck } from './check-deps.ts';
 import { excessDownloadOf } from './download-size.ts';

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import type { JobId } from '../../lib/ids.ts';
+import type { JobId } from '../../../lib/ids.ts';
 import { someJob } from '../../testing/fake-jobs.ts';
 import { VirtualClock } from '../../testing/virtual-clock.ts';
 import { SharedCores } from './shared-cores.ts';

@@ -3,11 +3,11 @@
 //
 // An app gets the next free core, and after a grace period takes one from the youngest run, which
 // is stopped. Apps and jobs alternate on the last core.
-import { assert } from '../../lib/assert.ts';
-import { evictOldest } from '../../lib/collections/evict-oldest.ts';
-import type { JobId } from '../../lib/ids.ts';
-import type { Clock } from '../../platform.ts';
-import { Timer } from '../../runtime/timer.ts';
+import { assert } from '../../../lib/assert.ts';
+import { evictOldest } from '../../../lib/collections/evict-oldest.ts';
+import type { JobId } from '../../../lib/ids.ts';
+import type { Clock } from '../../../platform/ports.ts';
+import { Timer } from '../../../platform/runtime/timer.ts';
 
 /** Most parts end sooner than this, so preemption rarely wastes work. */
 const graceMs = 2_000;

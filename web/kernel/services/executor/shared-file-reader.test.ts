@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { objectId } from '../../lib/ids.ts';
-import { FaultError } from '../../lib/outcome.ts';
+import { objectId } from '../../../lib/ids.ts';
+import { FaultError } from '../../../lib/outcome.ts';
 import { VirtualClock } from '../../testing/virtual-clock.ts';
 import { createSharedFileReader, withProgress } from './shared-file-reader.ts';
 

@@ -1,10 +1,10 @@
 // Serves a sandbox's reads of its job's shared files. A sandbox can read nothing else through it.
-import type { ObjectId } from '../../lib/ids.ts';
-import type { Loading } from '../../lib/jobs/activity.ts';
-import { FirstReads } from '../../lib/jobs/first-reads.ts';
-import { failure, FaultError, success, type Outcome } from '../../lib/outcome.ts';
-import type { Clock, SandboxHost } from '../../platform.ts';
-import { Timer } from '../../runtime/timer.ts';
+import type { ObjectId } from '../../../lib/ids.ts';
+import type { Loading } from '../../../protocol/jobs/activity.ts';
+import { FirstReads } from '../../../protocol/jobs/first-reads.ts';
+import { failure, FaultError, success, type Outcome } from '../../../lib/outcome.ts';
+import type { Clock, SandboxHost } from '../../../platform/ports.ts';
+import { Timer } from '../../../platform/runtime/timer.ts';
 
 /**
  * A stored file. Its bytes are shared between readers and must not be modified. Both methods reject

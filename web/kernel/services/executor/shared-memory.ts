@@ -1,14 +1,14 @@
 // Divides the donor's memory limit among all sandboxes of the tab. Apps come first, then runs, and
 // idle sandboxes get what is left. A sandbox asks before it grows, and is blocked until that fits.
-import type { JobId } from '../../lib/ids.ts';
-import { staysWarm } from '../../lib/jobs/runtimes.ts';
-import { killedWorkerMsMax } from '../../limits.ts';
-import type { Clock } from '../../platform.ts';
-import type { MemoryState } from '../../protocol/contracts/executor.ts';
-import { unreportedBytesMax, type MemoryUse } from '../../protocol/sandbox/memory-use.ts';
-import { sandboxMiB } from '../../protocol/sandbox/sandbox-size.ts';
-import type { SandboxJob } from '../../protocol/sandbox/sandbox-types.ts';
-import { Timer } from '../../runtime/timer.ts';
+import type { JobId } from '../../../lib/ids.ts';
+import { staysWarm } from '../../../protocol/jobs/runtimes.ts';
+import { killedWorkerMsMax } from '../../../protocol/limits.ts';
+import type { Clock } from '../../../platform/ports.ts';
+import type { MemoryState } from '../../../protocol/contracts/executor.ts';
+import { unreportedBytesMax, type MemoryUse } from '../../../protocol/sandbox/memory-use.ts';
+import { sandboxMiB } from '../../../protocol/sandbox/sandbox-size.ts';
+import type { SandboxJob } from '../../../protocol/sandbox/sandbox-types.ts';
+import { Timer } from '../../../platform/runtime/timer.ts';
 import { MemoryNeeds } from './memory-needs.ts';
 import {
   holdingsBeyond,

@@ -1,11 +1,11 @@
 // Decides which jobs share what makes them start faster. A job can tamper with all of it, so no key
 // is the same for two submitters. A job that must be repeatable has none: a cache hit changes the
 // addresses of objects, and with them the order of some sets.
-import { hasFormerIntegers } from '../../formats/job-rules.ts';
-import type { JobId } from '../../lib/ids.ts';
-import { staysWarm } from '../../lib/jobs/runtimes.ts';
-import { isChecked, sharedFilesOf, type JobManifest } from '../../protocol/jobs/job-manifest.ts';
-import { semanticsOf } from '../../protocol/sandbox/clock-and-seed-semantics.ts';
+import { hasFormerIntegers } from '../../../protocol/formats/job-rules.ts';
+import type { JobId } from '../../../lib/ids.ts';
+import { staysWarm } from '../../../protocol/jobs/runtimes.ts';
+import { isChecked, sharedFilesOf, type JobManifest } from '../../../protocol/jobs/job-manifest.ts';
+import { semanticsOf } from '../../../protocol/sandbox/clock-and-seed-semantics.ts';
 import type { RunDeps } from './run-deps.ts';
 
 const isRepeatable = (manifest: JobManifest) => isChecked(manifest) || manifest.seed !== undefined;

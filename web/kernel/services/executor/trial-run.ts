@@ -1,11 +1,11 @@
 // Runs a few items of the user's own code before it is submitted, and reports their results,
 // timings and logs.
-import { FaultError } from '../../lib/outcome.ts';
-import { itemBytesMaxOf } from '../../lib/jobs/item-size.ts';
-import type { Packed } from '../../lib/bytes/packed-list.ts';
-import type { Platform } from '../../platform.ts';
-import { trialLogsMax } from '../../protocol/contracts/executor.ts';
-import type { SandboxEvent } from '../../protocol/sandbox/sandbox-types.ts';
+import { FaultError } from '../../../lib/outcome.ts';
+import { itemBytesMaxOf } from '../../../protocol/jobs/item-size.ts';
+import type { Packed } from '../../../lib/bytes/packed-list.ts';
+import type { Platform } from '../../../platform/ports.ts';
+import { trialLogsMax } from '../../../protocol/contracts/executor.ts';
+import type { SandboxEvent } from '../../../protocol/sandbox/sandbox-types.ts';
 import { openLocalSandbox, type LocalCode } from './local-sandbox.ts';
 import type { SandboxHandle } from './sandbox-pool.ts';
 

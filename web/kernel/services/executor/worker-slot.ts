@@ -5,10 +5,10 @@
 //   fetching --enter--> waiting --a worker is free--> running --leave--> over
 //                                                     running <--pause, resume--> paused
 //      stop() in any state: the sandbox is dead when it returns
-import type { JobId } from '../../lib/ids.ts';
-import type { Fault } from '../../lib/outcome.ts';
-import type { Clock } from '../../platform.ts';
-import type { RunOutcome, Running } from '../../protocol/contracts/executor.ts';
+import type { JobId } from '../../../lib/ids.ts';
+import type { Fault } from '../../../lib/outcome.ts';
+import type { Clock } from '../../../platform/ports.ts';
+import type { RunOutcome, Running } from '../../../protocol/contracts/executor.ts';
 import type { Supervision } from './crash-blame.ts';
 import {
   SandboxHandle,

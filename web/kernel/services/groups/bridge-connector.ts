@@ -1,12 +1,16 @@
 // Dials the neighbouring groups for which this tab is an elected bridge, and exchanges heartbeats
 // with them.
-import { backoffMs } from '../../lib/async/backoff.ts';
-import { evictOldest } from '../../lib/collections/evict-oldest.ts';
-import type { GroupId, PeerId } from '../../lib/ids.ts';
-import { bridgeHeartbeatMs, bridgesPerNeighbour, connectTimeoutMs } from '../../limits.ts';
-import { groupsContract, contactsMax, neighboursMax } from '../../protocol/contracts/groups.ts';
-import { networkContract } from '../../protocol/contracts/network.ts';
-import type { ServiceContext } from '../../service.ts';
+import { backoffMs } from '../../../lib/async/backoff.ts';
+import { evictOldest } from '../../../lib/collections/evict-oldest.ts';
+import type { GroupId, PeerId } from '../../../lib/ids.ts';
+import {
+  bridgeHeartbeatMs,
+  bridgesPerNeighbour,
+  connectTimeoutMs,
+} from '../../../protocol/limits.ts';
+import { groupsContract, contactsMax, neighboursMax } from '../../../protocol/contracts/groups.ts';
+import { networkContract } from '../../../protocol/contracts/network.ts';
+import type { ServiceContext } from '../../../platform/service.ts';
 import { chooseRemotePeer } from './bridge-election.ts';
 import type { NeighbourEntry } from './neighbour-table.ts';
 import type { LocalGroup } from './local-group.ts';

@@ -1,8 +1,8 @@
 // Elects the bridges to a neighbour and chooses whom they dial. Pure. Members with the same view
 // decide alike (rule 8): the first in rendezvous order are the bridges, and if one does not connect
 // in time, the next becomes a bridge too.
-import type { PeerId } from '../../lib/ids.ts';
-import { bridgeGraceMs, bridgesPerNeighbour } from '../../limits.ts';
+import type { PeerId } from '../../../lib/ids.ts';
+import { bridgeGraceMs, bridgesPerNeighbour } from '../../../protocol/limits.ts';
 
 /** Tracks since when each elected member has failed to act as a bridge. */
 export class BridgeElection {

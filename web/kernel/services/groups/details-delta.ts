@@ -5,7 +5,7 @@ import {
   type DetailsChange,
   type GroupDetails,
   type RemotePeer,
-} from '../../protocol/contracts/groups.ts';
+} from '../../../protocol/contracts/groups.ts';
 
 /** The delta from `of`, which has version `version`, to `now`. */
 export function diffDetails(version: string, of: GroupDetails, now: GroupDetails): DetailsChange {

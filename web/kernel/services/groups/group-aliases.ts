@@ -1,8 +1,8 @@
 // Tracks the group ids that this group answers for: its own, and those merged into it according to
 // the directory or to other members. Members may lie, so unconfirmed ids get only half of the slots
 // and expire unless repeated.
-import type { GroupId, PeerId } from '../../lib/ids.ts';
-import { groupAliasesMax } from '../../protocol/contracts/groups.ts';
+import type { GroupId, PeerId } from '../../../lib/ids.ts';
+import { groupAliasesMax } from '../../../protocol/contracts/groups.ts';
 
 const unconfirmedMax = groupAliasesMax / 2;
 export const unconfirmedAliasTtlMs = 60_000;

@@ -1,7 +1,11 @@
 // Summarises a group's load for its neighbours: spare workers, waiting parts and each member's
 // state.
-import { memberStates, type GroupLoad, type MemberState } from '../../protocol/contracts/groups.ts';
-import type { Member } from '../../protocol/contracts/membership.ts';
+import {
+  memberStates,
+  type GroupLoad,
+  type MemberState,
+} from '../../../protocol/contracts/groups.ts';
+import type { Member } from '../../../protocol/contracts/membership.ts';
 
 /** `spareWorkers` counts the workers that members allow but that are idle. */
 export function groupLoadOf(

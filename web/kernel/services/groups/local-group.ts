@@ -1,17 +1,17 @@
 // The state of this tab's own group that the components of the groups service share, and its
 // description for neighbours.
-import type { GroupId, PeerId } from '../../lib/ids.ts';
-import { neighbourUpdateEveryMs } from '../../limits.ts';
+import type { GroupId, PeerId } from '../../../lib/ids.ts';
+import { neighbourUpdateEveryMs } from '../../../protocol/limits.ts';
 import {
   contactsMax,
   type groupsContract,
   type BridgeReport,
   type GroupDetails,
   type GroupLoad,
-} from '../../protocol/contracts/groups.ts';
-import type { GroupView } from '../../protocol/contracts/membership.ts';
-import type { LinkInfo } from '../../protocol/contracts/network.ts';
-import type { ServiceContext } from '../../service.ts';
+} from '../../../protocol/contracts/groups.ts';
+import type { GroupView } from '../../../protocol/contracts/membership.ts';
+import type { LinkInfo } from '../../../protocol/contracts/network.ts';
+import type { ServiceContext } from '../../../platform/service.ts';
 import { GroupAliases } from './group-aliases.ts';
 import { NeighbourTable, detailsVersionOf, type NeighbourEntry } from './neighbour-table.ts';
 import { groupLoadOf, encodeMemberStates } from './group-load.ts';

@@ -1,12 +1,12 @@
 // Reports the state of the neighbours that this tab bridges to, to every member of its own group.
-import type { GroupId, PeerId } from '../../lib/ids.ts';
-import { neighbourUpdateEveryMs } from '../../limits.ts';
+import type { GroupId, PeerId } from '../../../lib/ids.ts';
+import { neighbourUpdateEveryMs } from '../../../protocol/limits.ts';
 import {
   groupsContract,
   detailsFromOtherBridge,
   type NeighbourUpdate,
-} from '../../protocol/contracts/groups.ts';
-import type { ServiceContext } from '../../service.ts';
+} from '../../../protocol/contracts/groups.ts';
+import type { ServiceContext } from '../../../platform/service.ts';
 import { loadMagnitudes } from './group-load.ts';
 import type { LocalGroup } from './local-group.ts';
 

@@ -4,18 +4,18 @@
 // Any peer may lie. So a source is kept while it is live, own sessions outrank reports, and only
 // members that could be elected are trusted as bridges. A liar who comes first only causes wasted
 // dials.
-import { evictOldest } from '../../lib/collections/evict-oldest.ts';
-import { bridgeOrder } from '../../lib/distributed/group-rings.ts';
-import type { GroupId, PeerId } from '../../lib/ids.ts';
-import { groupNameOf } from '../../lib/identity/generated-names.ts';
-import { hash53, rankByRendezvous } from '../../lib/distributed/rendezvous-hashing.ts';
+import { evictOldest } from '../../../lib/collections/evict-oldest.ts';
+import { bridgeOrder } from '../../../lib/distributed/group-rings.ts';
+import type { GroupId, PeerId } from '../../../lib/ids.ts';
+import { groupNameOf } from '../../../lib/identity/generated-names.ts';
+import { hash53, rankByRendezvous } from '../../../lib/distributed/rendezvous-hashing.ts';
 import {
   bridgeLostMs,
   bridgesPerNeighbour,
   neighbourEvictAfterMs,
   neighbourUpdateEveryMs,
   neighboursMin,
-} from '../../limits.ts';
+} from '../../../protocol/limits.ts';
 import {
   detailsFromOtherBridge,
   neighboursMax,
@@ -26,7 +26,7 @@ import {
   type GroupLoad,
   type Neighbour,
   type NeighbourUpdate,
-} from '../../protocol/contracts/groups.ts';
+} from '../../../protocol/contracts/groups.ts';
 import { BridgeElection } from './bridge-election.ts';
 import { applyDetailsChange, diffDetails } from './details-delta.ts';
 import { loadMagnitudes, decodeMemberStates } from './group-load.ts';

@@ -1,12 +1,12 @@
 import { describe, expect, it } from 'vitest';
-import { bridgeOrder } from '../../lib/distributed/group-rings.ts';
-import { groupId, makePeerId, type GroupId, type PeerId } from '../../lib/ids.ts';
+import { bridgeOrder } from '../../../lib/distributed/group-rings.ts';
+import { groupId, makePeerId, type GroupId, type PeerId } from '../../../lib/ids.ts';
 import {
   bridgeGraceMs,
   bridgeLostMs,
   neighbourEvictAfterMs,
   neighbourUpdateEveryMs,
-} from '../../limits.ts';
+} from '../../../protocol/limits.ts';
 import {
   detailsFromOtherBridge,
   groupMembersMax,
@@ -14,7 +14,7 @@ import {
   type BridgeReport,
   type GroupDetails,
   type NeighbourUpdate,
-} from '../../protocol/contracts/groups.ts';
+} from '../../../protocol/contracts/groups.ts';
 import { testSigner } from '../../testing/test-crypto.ts';
 import { GroupAliases, unconfirmedAliasTtlMs } from './group-aliases.ts';
 import { chooseRemotePeer, BridgeElection } from './bridge-election.ts';

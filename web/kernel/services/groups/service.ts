@@ -1,20 +1,20 @@
 // The groups service: maintains this tab's bridges to neighbouring groups, and publishes the view
 // of those groups. neighbour-table.ts and bridge-election.ts make the decisions;
 // bridge-connector.ts and neighbour-reporter.ts carry them out.
-import { isHex32, type GroupId } from '../../lib/ids.ts';
-import { FaultError } from '../../lib/outcome.ts';
-import { bridgeHeartbeatMs } from '../../limits.ts';
+import { isHex32, type GroupId } from '../../../lib/ids.ts';
+import { FaultError } from '../../../lib/outcome.ts';
+import { bridgeHeartbeatMs } from '../../../protocol/limits.ts';
 import { pacedEvery } from '../../pace.ts';
 import {
   groupAliasesMax,
   groupsContract,
   type GroupsView,
-} from '../../protocol/contracts/groups.ts';
-import { membershipContract, type GroupView } from '../../protocol/contracts/membership.ts';
-import { networkContract } from '../../protocol/contracts/network.ts';
-import type { PublicationOf } from '../../protocol/contract.ts';
-import { Timer } from '../../runtime/timer.ts';
-import type { ServiceFactory } from '../../service.ts';
+} from '../../../protocol/contracts/groups.ts';
+import { membershipContract, type GroupView } from '../../../protocol/contracts/membership.ts';
+import { networkContract } from '../../../protocol/contracts/network.ts';
+import type { PublicationOf } from '../../../protocol/contract.ts';
+import { Timer } from '../../../platform/runtime/timer.ts';
+import type { ServiceFactory } from '../../../platform/service.ts';
 import { loadMagnitudes } from './group-load.ts';
 import { BridgeConnector, groupsTickMs } from './bridge-connector.ts';
 import { LocalGroup } from './local-group.ts';

@@ -1,9 +1,9 @@
 // Pauses an attached job while its caller sends no heartbeats (rule 18). Each tab decides that by
 // itself, and nothing is written, so the job continues when the caller wakes up.
-import type { JobId } from '../../lib/ids.ts';
-import { callerHeartbeatMs } from '../../limits.ts';
-import type { Clock } from '../../platform.ts';
-import { Timer } from '../../runtime/timer.ts';
+import type { JobId } from '../../../lib/ids.ts';
+import { callerHeartbeatMs } from '../../../protocol/limits.ts';
+import type { Clock } from '../../../platform/ports.ts';
+import { Timer } from '../../../platform/runtime/timer.ts';
 import type { JobLog } from './storage/job-log.ts';
 
 /**

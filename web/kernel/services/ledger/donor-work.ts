@@ -1,8 +1,8 @@
 // Counts the items that each donor has computed and failed, for the Network page. A log is read
 // only on request, or when its shard closes, and each event only once.
-import { countItems } from '../../lib/collections/range-list.ts';
-import type { IdentityId } from '../../lib/ids.ts';
-import type { DonorWork } from '../../protocol/contracts/ledger.ts';
+import { countItems } from '../../../lib/collections/range-list.ts';
+import type { IdentityId } from '../../../lib/ids.ts';
+import type { DonorWork } from '../../../protocol/contracts/ledger.ts';
 import type { JobLog } from './storage/job-log.ts';
 
 export class DonorWorkCounter {

@@ -1,9 +1,9 @@
 // Loads finished jobs on demand, from this tab's archive and from the members that keep them.
-import { forEachConcurrently } from '../../lib/async/for-each-concurrently.ts';
-import { waitAtMost } from '../../lib/async/wait-at-most.ts';
-import type { JobId } from '../../lib/ids.ts';
-import { ledgerContract, type JobSelection } from '../../protocol/contracts/ledger.ts';
-import type { ScopedBus } from '../../service.ts';
+import { forEachConcurrently } from '../../../lib/async/for-each-concurrently.ts';
+import { waitAtMost } from '../../../lib/async/wait-at-most.ts';
+import type { JobId } from '../../../lib/ids.ts';
+import { ledgerContract, type JobSelection } from '../../../protocol/contracts/ledger.ts';
+import type { ScopedBus } from '../../../platform/service.ts';
 import type { LedgerStore } from './storage/ledger-store.ts';
 import type { AntiEntropy } from './sync/anti-entropy.ts';
 import type { LedgerMembers } from './sync/member-broadcaster.ts';

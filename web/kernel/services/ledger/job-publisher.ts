@@ -1,20 +1,20 @@
 // Publishes ledger changes to subscribers: decisions immediately, new and ended jobs after a short
 // delay, and progress at most every `jobsPublishEveryMs`.
-import { waitAtMost } from '../../lib/async/wait-at-most.ts';
-import type { JobId } from '../../lib/ids.ts';
-import { jobsPublishEveryMs } from '../../limits.ts';
-import { hasEnded } from '../../lib/jobs/terminal-states.ts';
+import { waitAtMost } from '../../../lib/async/wait-at-most.ts';
+import type { JobId } from '../../../lib/ids.ts';
+import { jobsPublishEveryMs } from '../../../protocol/limits.ts';
+import { hasEnded } from '../../../protocol/jobs/terminal-states.ts';
 import { reportWork } from '../../pace.ts';
-import type { Platform } from '../../platform.ts';
-import type { JobSummary, ledgerContract } from '../../protocol/contracts/ledger.ts';
-import { trackerContract, type RunningJob } from '../../protocol/contracts/tracker.ts';
-import type { Range } from '../../protocol/schemas.ts';
-import { Timer } from '../../runtime/timer.ts';
-import type { ServiceContext } from '../../service.ts';
+import type { Platform } from '../../../platform/ports.ts';
+import type { JobSummary, ledgerContract } from '../../../protocol/contracts/ledger.ts';
+import { trackerContract, type RunningJob } from '../../../protocol/contracts/tracker.ts';
+import type { Range } from '../../../protocol/schemas.ts';
+import { Timer } from '../../../platform/runtime/timer.ts';
+import type { ServiceContext } from '../../../platform/service.ts';
 import type { LedgerStore } from './storage/ledger-store.ts';
 import { JobLog } from './storage/job-log.ts';
 import type { HeldJob } from './storage/archived-job.ts';
-import type { JobActivity } from '../../lib/jobs/activity.ts';
+import type { JobActivity } from '../../../protocol/jobs/activity.ts';
 
 /** How many ranges one publication may have, by the contract. */
 const rangesMax = 10_000;

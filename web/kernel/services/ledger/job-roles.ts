@@ -1,9 +1,9 @@
 // Determines the role of this group and tab for a job: home, standby, follower or none.
-import type { GroupId } from '../../lib/ids.ts';
-import type { GroupsView } from '../../protocol/contracts/groups.ts';
-import type { Self } from '../../service.ts';
+import type { GroupId } from '../../../lib/ids.ts';
+import type { GroupsView } from '../../../protocol/contracts/groups.ts';
+import type { Self } from '../../../platform/service.ts';
 import type { JobLog } from './storage/job-log.ts';
-import { isShardable } from '../../formats/job-rules.ts';
+import { isShardable } from '../../../protocol/formats/job-rules.ts';
 
 export class JobRoles {
   view: GroupsView | undefined;

@@ -1,6 +1,6 @@
 // Picks the events that a job's timeline needs besides results and leases.
-import type { Milestone } from '../../protocol/contracts/ledger.ts';
-import type { LedgerEvent } from '../../protocol/jobs/ledger-event.ts';
+import type { Milestone } from '../../../protocol/contracts/ledger.ts';
+import type { LedgerEvent } from '../../../protocol/jobs/ledger-event.ts';
 import type { JobLog } from './storage/job-log.ts';
 
 const eventsPerPage = 1_024;

@@ -1,9 +1,9 @@
 import { describe, expect, it } from 'vitest';
-import type { EventId, JobId } from '../../lib/ids.ts';
-import { unwrap } from '../../lib/outcome.ts';
-import { actorsPerIdentityMax, jobsPublishEveryMs } from '../../limits.ts';
-import { ledgerContract, type JobSummary } from '../../protocol/contracts/ledger.ts';
-import type { EventBody } from '../../protocol/jobs/ledger-event.ts';
+import type { EventId, JobId } from '../../../lib/ids.ts';
+import { unwrap } from '../../../lib/outcome.ts';
+import { actorsPerIdentityMax, jobsPublishEveryMs } from '../../../protocol/limits.ts';
+import { ledgerContract, type JobSummary } from '../../../protocol/contracts/ledger.ts';
+import type { EventBody } from '../../../protocol/jobs/ledger-event.ts';
 import { LedgerCluster, type LedgerTab } from '../../testing/ledger-cluster.ts';
 import {
   computed,
@@ -16,7 +16,7 @@ import {
 } from '../../testing/fake-jobs.ts';
 import { VirtualClock } from '../../testing/virtual-clock.ts';
 import { JobLog } from './storage/job-log.ts';
-import { encodeEvent } from '../../formats/signed-event.ts';
+import { encodeEvent } from '../../../protocol/formats/signed-event.ts';
 
 const cluster = (seed: string) => new LedgerCluster(new VirtualClock(), seed);
 const append = (after: EventId | null, first: number, items: number): EventBody => ({

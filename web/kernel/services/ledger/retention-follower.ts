@@ -1,16 +1,16 @@
 // Applies to the ledger the retention records that the blocks service has verified (rule 12).
-import { forEachConcurrently } from '../../lib/async/for-each-concurrently.ts';
-import { waitAtMost } from '../../lib/async/wait-at-most.ts';
-import type { IdentityId, JobId } from '../../lib/ids.ts';
-import { jobsMax, slowTransferMsMax } from '../../limits.ts';
-import { Reconciler } from '../../runtime/reconciler.ts';
-import { blocksContract } from '../../protocol/contracts/blocks.ts';
-import { jobTagOf, type RetentionRecord } from '../../protocol/objects/retention-record.ts';
-import { isReleased } from '../../protocol/objects/retention.ts';
-import type { ScopedBus } from '../../service.ts';
+import { forEachConcurrently } from '../../../lib/async/for-each-concurrently.ts';
+import { waitAtMost } from '../../../lib/async/wait-at-most.ts';
+import type { IdentityId, JobId } from '../../../lib/ids.ts';
+import { jobsMax, slowTransferMsMax } from '../../../protocol/limits.ts';
+import { Reconciler } from '../../../platform/runtime/reconciler.ts';
+import { blocksContract } from '../../../protocol/contracts/blocks.ts';
+import { jobTagOf, type RetentionRecord } from '../../../protocol/objects/retention-record.ts';
+import { isReleased } from '../../../protocol/objects/retention.ts';
+import type { ScopedBus } from '../../../platform/service.ts';
 import type { JobLog } from './storage/job-log.ts';
 import type { LedgerStore } from './storage/ledger-store.ts';
-import { singleFlight } from '../../lib/async/single-flight.ts';
+import { singleFlight } from '../../../lib/async/single-flight.ts';
 
 const lookupPolicy = { retryMs: 5_000, retryMsMax: 600_000, repeatMs: 60_000, keysMax: jobsMax };
 const concurrentLookupsMax = 8;

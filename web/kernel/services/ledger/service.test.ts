@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import { makePeerId, type JobId } from '../../lib/ids.ts';
-import { failure, unwrap } from '../../lib/outcome.ts';
+import { makePeerId, type JobId } from '../../../lib/ids.ts';
+import { failure, unwrap } from '../../../lib/outcome.ts';
 import {
   ackWaitMs,
   expiryGraceMs,
@@ -8,10 +8,10 @@ import {
   eventsAheadMax,
   jobsInFlightPerIdentityMax,
   jobsPublishEveryMs,
-} from '../../limits.ts';
-import type { Storage } from '../../platform.ts';
-import { ledgerContract } from '../../protocol/contracts/ledger.ts';
-import type { EventBody } from '../../protocol/jobs/ledger-event.ts';
+} from '../../../protocol/limits.ts';
+import type { Storage } from '../../../platform/ports.ts';
+import { ledgerContract } from '../../../protocol/contracts/ledger.ts';
+import type { EventBody } from '../../../protocol/jobs/ledger-event.ts';
 import { LedgerCluster, type LedgerTab } from '../../testing/ledger-cluster.ts';
 import { computed, hexNumber, manifestOf, someGroup, someObject } from '../../testing/fake-jobs.ts';
 import { seededRandom } from '../../testing/seeded-random.ts';

@@ -2,21 +2,21 @@
 // turns them into the job's state (rules 1, 6, 9, 10, 12). This file wires the components together:
 // the store persists events, the writer creates them, anti-entropy fetches missing ones, and the
 // publisher notifies the rest of the tab.
-import type { EventId, JobId, PeerId } from '../../lib/ids.ts';
-import { waitAtMost } from '../../lib/async/wait-at-most.ts';
-import { FaultError, success, type Outcome } from '../../lib/outcome.ts';
-import { ackWaitMs, eventBytesMax, storeReadMsMax } from '../../limits.ts';
-import { abuseContract } from '../../protocol/contracts/abuse.ts';
-import { blocksContract, objectsDroppedMax } from '../../protocol/contracts/blocks.ts';
-import { groupsContract } from '../../protocol/contracts/groups.ts';
-import { ledgerContract, type JobSummary } from '../../protocol/contracts/ledger.ts';
-import { membershipContract } from '../../protocol/contracts/membership.ts';
-import { resourcesContract } from '../../protocol/contracts/resources.ts';
-import { jobTagOf } from '../../protocol/objects/retention-record.ts';
-import { Denied } from '../../protocol/operator/deny-list.ts';
-import { Restrictions } from '../../protocol/operator/restrictions.ts';
-import type { SignedJob } from '../../protocol/jobs/job-manifest.ts';
-import type { Call, Handlers, ServiceFactory } from '../../service.ts';
+import type { EventId, JobId, PeerId } from '../../../lib/ids.ts';
+import { waitAtMost } from '../../../lib/async/wait-at-most.ts';
+import { FaultError, success, type Outcome } from '../../../lib/outcome.ts';
+import { ackWaitMs, eventBytesMax, storeReadMsMax } from '../../../protocol/limits.ts';
+import { abuseContract } from '../../../protocol/contracts/abuse.ts';
+import { blocksContract, objectsDroppedMax } from '../../../protocol/contracts/blocks.ts';
+import { groupsContract } from '../../../protocol/contracts/groups.ts';
+import { ledgerContract, type JobSummary } from '../../../protocol/contracts/ledger.ts';
+import { membershipContract } from '../../../protocol/contracts/membership.ts';
+import { resourcesContract } from '../../../protocol/contracts/resources.ts';
+import { jobTagOf } from '../../../protocol/objects/retention-record.ts';
+import { Denied } from '../../../protocol/operator/deny-list.ts';
+import { Restrictions } from '../../../protocol/operator/restrictions.ts';
+import type { SignedJob } from '../../../protocol/jobs/job-manifest.ts';
+import type { Call, Handlers, ServiceFactory } from '../../../platform/service.ts';
 import { AntiEntropy } from './sync/anti-entropy.ts';
 import { chunksOf } from './sync/clock-exchange.ts';
 import { LedgerStore } from './storage/ledger-store.ts';
@@ -46,7 +46,7 @@ import { RetentionFollower } from './retention-follower.ts';
 import { CallerMonitor } from './caller-monitor.ts';
 import { DonorWorkCounter } from './donor-work.ts';
 import { JobHistory } from './job-history.ts';
-import { jobExpiredReason } from '../../protocol/objects/retention.ts';
+import { jobExpiredReason } from '../../../protocol/objects/retention.ts';
 
 export const ledgerService: ServiceFactory<typeof ledgerContract> = (context) => {
   const { platform, self, scope } = context;

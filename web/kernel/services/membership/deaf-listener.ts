@@ -1,4 +1,4 @@
-import type { DirectoryListener } from '../../platform.ts';
+import type { DirectoryListener } from '../../../platform/ports.ts';
 
 const ignore = () => undefined;
 

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import { makePeerId, type PeerId } from '../../lib/ids.ts';
-import { groupPeersMax, linkFillEveryMs, linksMin } from '../../limits.ts';
+import { makePeerId, type PeerId } from '../../../lib/ids.ts';
+import { groupPeersMax, linkFillEveryMs, linksMin } from '../../../protocol/limits.ts';
 import { testSigner } from '../../testing/test-crypto.ts';
 import {
   joinerDialsFirstMs,

@@ -1,10 +1,10 @@
 // Decides whom to dial next. A new member dials eagerly until it has `linksMin` links. The rest of
 // the mesh is filled one link at a time, and in each pair the lower peer id dials, so that the two
 // do not dial each other.
-import { backoffMs } from '../../lib/async/backoff.ts';
-import type { PeerId } from '../../lib/ids.ts';
-import { rankByRendezvous } from '../../lib/distributed/rendezvous-hashing.ts';
-import { groupPeersMax, linkFillEveryMs, linksMin } from '../../limits.ts';
+import { backoffMs } from '../../../lib/async/backoff.ts';
+import type { PeerId } from '../../../lib/ids.ts';
+import { rankByRendezvous } from '../../../lib/distributed/rendezvous-hashing.ts';
+import { groupPeersMax, linkFillEveryMs, linksMin } from '../../../protocol/limits.ts';
 
 export const memberLinksMax = groupPeersMax + 8;
 /**

@@ -1,9 +1,9 @@
 // Opens the links that the dial planner chooses, and reports the outcomes back to it.
-import type { PeerId } from '../../lib/ids.ts';
-import { connectTimeoutMs } from '../../limits.ts';
-import type { Clock } from '../../platform.ts';
-import { networkContract } from '../../protocol/contracts/network.ts';
-import type { Bus } from '../../service.ts';
+import type { PeerId } from '../../../lib/ids.ts';
+import { connectTimeoutMs } from '../../../protocol/limits.ts';
+import type { Clock } from '../../../platform/ports.ts';
+import { networkContract } from '../../../protocol/contracts/network.ts';
+import type { Bus } from '../../../platform/service.ts';
 import { DialPlanner } from './dial-planner.ts';
 
 export class MemberDialler {

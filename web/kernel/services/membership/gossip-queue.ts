@@ -1,6 +1,6 @@
 // SWIM's dissemination buffer: each update is piggybacked on a limited number of messages, newest
 // first.
-import type { PeerId } from '../../lib/ids.ts';
+import type { PeerId } from '../../../lib/ids.ts';
 
 interface QueuedUpdate {
   /** True for a join, departure or suspicion; false if only the offer has changed. */

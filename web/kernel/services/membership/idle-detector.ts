@@ -1,6 +1,6 @@
 // Decides when this tab is idle: no work is pending, and nothing has happened for a while.
-import { goneAfterMs } from '../../limits.ts';
-import type { Clock } from '../../platform.ts';
+import { goneAfterMs } from '../../../protocol/limits.ts';
+import type { Clock } from '../../../platform/ports.ts';
 
 /** Long enough for a suspicion to be refuted or confirmed at full pace. */
 const idleAfterMs = goneAfterMs;

@@ -1,7 +1,7 @@
 // Lets other services wait until this tab has joined its group: every member that the directory
 // listed has responded, or has been given up.
-import type { PeerId } from '../../lib/ids.ts';
-import type { Member } from '../../protocol/contracts/membership.ts';
+import type { PeerId } from '../../../lib/ids.ts';
+import type { Member } from '../../../protocol/contracts/membership.ts';
 
 export class JoinBarrier {
   readonly #pending = new Set<PeerId>();

@@ -1,8 +1,8 @@
 // The state that SWIM holds for each member, and pure functions on it, including the choice of ping
 // targets.
-import type { IdentityId, PeerId, StoreId } from '../../lib/ids.ts';
-import type { Member, Rumour } from '../../protocol/contracts/membership.ts';
-import type { Offer } from '../../protocol/donors/offer.ts';
+import type { IdentityId, PeerId, StoreId } from '../../../lib/ids.ts';
+import type { Member, Rumour } from '../../../protocol/contracts/membership.ts';
+import type { Offer } from '../../../protocol/donors/offer.ts';
 import type { PeerContact } from './swim-events.ts';
 import {
   unlinkedEveryRounds,

@@ -1,5 +1,5 @@
 // This tab's offer to the group, the incarnation of its last change, and which members have it.
-import type { Offer } from '../../protocol/donors/offer.ts';
+import type { Offer } from '../../../protocol/donors/offer.ts';
 import { isSignificantOfferChange, type MemberState } from './member-state.ts';
 import { offerFanOutForMs, offerFanOutMax } from './swim-timing.ts';
 

@@ -1,10 +1,10 @@
 // The I/O of SWIM's failure detector: sends pings and ping-reqs, and responds to those of other
 // members. On the wire a ping is `probes query`, and a ping-req is `probes lookup`.
-import type { GroupId, PeerId } from '../../lib/ids.ts';
-import { FaultError } from '../../lib/outcome.ts';
-import { membershipContract } from '../../protocol/contracts/membership.ts';
-import { networkContract } from '../../protocol/contracts/network.ts';
-import type { Handlers, ServiceContext } from '../../service.ts';
+import type { GroupId, PeerId } from '../../../lib/ids.ts';
+import { FaultError } from '../../../lib/outcome.ts';
+import { membershipContract } from '../../../protocol/contracts/membership.ts';
+import { networkContract } from '../../../protocol/contracts/network.ts';
+import type { Handlers, ServiceContext } from '../../../platform/service.ts';
 import type { Swim } from './swim.ts';
 import type { SwimEvent, GossipPayload } from './swim-events.ts';
 

@@ -1,6 +1,6 @@
 // SWIM's protocol period, which is also the time for an ack. It grows with the round trips, because
 // each late ack causes indirect pings, which would overload a slow line or machine further.
-import { probeEveryMs, suspectAfterMs } from '../../limits.ts';
+import { probeEveryMs, suspectAfterMs } from '../../../protocol/limits.ts';
 
 /** A period lasts three round trips, which is the least that the SWIM paper allows. */
 const roundTripsPerPeriod = 3;

@@ -1,9 +1,9 @@
 import { describe, expect, it } from 'vitest';
-import { FaultError } from '../../lib/outcome.ts';
-import type { PeerId } from '../../lib/ids.ts';
-import { membershipContract, type GroupView } from '../../protocol/contracts/membership.ts';
-import { networkContract, type LinkInfo } from '../../protocol/contracts/network.ts';
-import type { Service, ServiceFactory } from '../../service.ts';
+import { FaultError } from '../../../lib/outcome.ts';
+import type { PeerId } from '../../../lib/ids.ts';
+import { membershipContract, type GroupView } from '../../../protocol/contracts/membership.ts';
+import { networkContract, type LinkInfo } from '../../../protocol/contracts/network.ts';
+import type { Service, ServiceFactory } from '../../../platform/service.ts';
 import { ConnectedDispatchers, type DispatcherTab } from '../../testing/connected-dispatchers.ts';
 import { MemoryDirectory } from '../../testing/memory-directory.ts';
 import type { StoppableService } from '../../testing/stoppable-service.ts';

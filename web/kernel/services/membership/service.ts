@@ -1,13 +1,13 @@
 // The membership service joins a group through the directory, maintains links to its members, and
 // publishes who is there.
-import { groupId, isHex32, type GroupId, type PeerId } from '../../lib/ids.ts';
-import { groupNameOf } from '../../lib/identity/generated-names.ts';
+import { groupId, isHex32, type GroupId, type PeerId } from '../../../lib/ids.ts';
+import { groupNameOf } from '../../../lib/identity/generated-names.ts';
 import { pacedEvery } from '../../pace.ts';
-import type { DirectoryListener, Neighbourhood, Platform } from '../../platform.ts';
-import { membershipContract, type GroupView } from '../../protocol/contracts/membership.ts';
-import { networkContract } from '../../protocol/contracts/network.ts';
-import { dormantNetworkOf } from '../../protocol/signaling/tracker.ts';
-import type { Service, ServiceFactory } from '../../service.ts';
+import type { DirectoryListener, Neighbourhood, Platform } from '../../../platform/ports.ts';
+import { membershipContract, type GroupView } from '../../../protocol/contracts/membership.ts';
+import { networkContract } from '../../../protocol/contracts/network.ts';
+import { dormantNetworkOf } from '../../../protocol/signaling/tracker.ts';
+import type { Service, ServiceFactory } from '../../../platform/service.ts';
 import { deafListener } from './deaf-listener.ts';
 import { tickEveryMs } from './swim.ts';
 import type { PeerContact } from './swim-events.ts';

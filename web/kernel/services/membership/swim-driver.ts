@@ -1,9 +1,9 @@
 // Drives the SWIM state machine (swim.ts): feeds it events, carries out its effects, and keeps
 // links to the members that it knows.
-import type { GroupId, PeerId } from '../../lib/ids.ts';
-import { membershipContract } from '../../protocol/contracts/membership.ts';
-import { networkContract } from '../../protocol/contracts/network.ts';
-import type { ServiceContext } from '../../service.ts';
+import type { GroupId, PeerId } from '../../../lib/ids.ts';
+import { membershipContract } from '../../../protocol/contracts/membership.ts';
+import { networkContract } from '../../../protocol/contracts/network.ts';
+import type { ServiceContext } from '../../../platform/service.ts';
 import { MemberDialler } from './dialler.ts';
 import { IdleDetector } from './idle-detector.ts';
 import { JoinBarrier } from './join-barrier.ts';

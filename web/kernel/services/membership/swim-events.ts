@@ -1,7 +1,7 @@
 // The input events and output effects of the SWIM state machine.
-import type { IdentityId, PeerId, StoreId } from '../../lib/ids.ts';
-import type { Rumour } from '../../protocol/contracts/membership.ts';
-import type { Offer } from '../../protocol/donors/offer.ts';
+import type { IdentityId, PeerId, StoreId } from '../../../lib/ids.ts';
+import type { Rumour } from '../../../protocol/contracts/membership.ts';
+import type { Offer } from '../../../protocol/donors/offer.ts';
 
 export interface PeerContact {
   readonly peer: PeerId;

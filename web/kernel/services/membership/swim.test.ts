@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest';
-import { makePeerId, type PeerId } from '../../lib/ids.ts';
-import { goneAfterMs, probeEveryMs } from '../../limits.ts';
-import type { Rumour } from '../../protocol/contracts/membership.ts';
-import type { Offer } from '../../protocol/donors/offer.ts';
+import { makePeerId, type PeerId } from '../../../lib/ids.ts';
+import { goneAfterMs, probeEveryMs } from '../../../protocol/limits.ts';
+import type { Rumour } from '../../../protocol/contracts/membership.ts';
+import type { Offer } from '../../../protocol/donors/offer.ts';
 import { seededRandom } from '../../testing/seeded-random.ts';
 import { testSigner } from '../../testing/test-crypto.ts';
 import { VirtualClock } from '../../testing/virtual-clock.ts';

@@ -7,7 +7,7 @@
 //
 // Unlike in the paper, gossip never removes a member. It only makes this tab check for itself, so a
 // liar can cause pings but not exclusions.
-import { peerBelongsTo, type PeerId } from '../../lib/ids.ts';
+import { peerBelongsTo, type PeerId } from '../../../lib/ids.ts';
 import {
   goneAfterMs,
   groupPeersMax,
@@ -15,8 +15,8 @@ import {
   probeEveryMs,
   probePeers,
   suspectAfterMs,
-} from '../../limits.ts';
-import type { Member, Rumour } from '../../protocol/contracts/membership.ts';
+} from '../../../protocol/limits.ts';
+import type { Member, Rumour } from '../../../protocol/contracts/membership.ts';
 import {
   peerDigestOf,
   isSignificantOfferChange,

@@ -1,8 +1,8 @@
 // Publishes the group view: immediately when membership changes, and rate-limited when only offers
 // do.
-import type { GroupView, membershipContract } from '../../protocol/contracts/membership.ts';
-import { Timer } from '../../runtime/timer.ts';
-import type { ServiceContext } from '../../service.ts';
+import type { GroupView, membershipContract } from '../../../protocol/contracts/membership.ts';
+import { Timer } from '../../../platform/runtime/timer.ts';
+import type { ServiceContext } from '../../../platform/service.ts';
 
 /** The shortest time between two views in which only the members' offers differ. */
 const viewEveryMs = 150;

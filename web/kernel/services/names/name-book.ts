@@ -1,12 +1,12 @@
 // The display names that this browser has learned, kept on disk so that a statement can still name
 // a donor who has left.
 import * as v from 'valibot';
-import { evictOldest } from '../../lib/collections/evict-oldest.ts';
-import { sanitizeDisplayName } from '../../lib/identity/sanitize-display-name.ts';
-import type { IdentityId } from '../../lib/ids.ts';
-import { namesMax, namesSchema, type namesContract } from '../../protocol/contracts/names.ts';
-import { Timer } from '../../runtime/timer.ts';
-import type { ServiceContext } from '../../service.ts';
+import { evictOldest } from '../../../lib/collections/evict-oldest.ts';
+import { sanitizeDisplayName } from '../../../lib/identity/sanitize-display-name.ts';
+import type { IdentityId } from '../../../lib/ids.ts';
+import { namesMax, namesSchema, type namesContract } from '../../../protocol/contracts/names.ts';
+import { Timer } from '../../../platform/runtime/timer.ts';
+import type { ServiceContext } from '../../../platform/service.ts';
 
 const metaKey = 'names/known';
 const saveAfterMs = 1_000;

@@ -6,16 +6,16 @@
 //   an active bridge    -> its group's names to the neighbour, and the neighbour's to its members
 import { Disseminator, type Audience } from '../../gossip/disseminator.ts';
 import { Gossip } from '../../gossip/gossip.ts';
-import { evictOldest } from '../../lib/collections/evict-oldest.ts';
-import type { IdentityId, PeerId } from '../../lib/ids.ts';
+import { evictOldest } from '../../../lib/collections/evict-oldest.ts';
+import type { IdentityId, PeerId } from '../../../lib/ids.ts';
 import {
   namesContract,
   namesMax,
   namesTopic,
   nameStatement,
   type SignedName,
-} from '../../protocol/contracts/names.ts';
-import type { Service, ServiceFactory } from '../../service.ts';
+} from '../../../protocol/contracts/names.ts';
+import type { Service, ServiceFactory } from '../../../platform/service.ts';
 import { NameBook } from './name-book.ts';
 
 const toEntry = (record: SignedName) => ({ key: record.identity, version: [record.at], record });

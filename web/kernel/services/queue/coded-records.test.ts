@@ -1,10 +1,10 @@
 // Tests erasure-coded records when holders lie, leave or return, and under concurrent claims.
 import { describe, expect, it } from 'vitest';
-import { recordId, storeId, type RecordId, type StoreId } from '../../lib/ids.ts';
-import { unwrap } from '../../lib/outcome.ts';
-import { claimRetryMsMax, leaseMs } from '../../limits.ts';
-import { queueContract, type Claim } from '../../protocol/contracts/queue.ts';
-import type { Labels } from '../../protocol/jobs/queue-record.ts';
+import { recordId, storeId, type RecordId, type StoreId } from '../../../lib/ids.ts';
+import { unwrap } from '../../../lib/outcome.ts';
+import { claimRetryMsMax, leaseMs } from '../../../protocol/limits.ts';
+import { queueContract, type Claim } from '../../../protocol/contracts/queue.ts';
+import type { Labels } from '../../../protocol/jobs/queue-record.ts';
 import { QueueCluster, singles, theJob, type QueueTab } from '../../testing/queue-cluster.ts';
 import { testDigest } from '../../testing/test-crypto.ts';
 import { claimWindow } from './claims/claim-order.ts';

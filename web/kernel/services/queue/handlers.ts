@@ -1,9 +1,9 @@
 // Handles the queue's requests: records, locks, hints, checkpoints and this tab's claims.
-import type { JobId, PeerId, RecordId } from '../../lib/ids.ts';
-import { hasEnded } from '../../lib/jobs/terminal-states.ts';
-import { isBarred } from '../../protocol/contracts/ledger.ts';
-import { queueContract } from '../../protocol/contracts/queue.ts';
-import type { Handlers } from '../../service.ts';
+import type { JobId, PeerId, RecordId } from '../../../lib/ids.ts';
+import { hasEnded } from '../../../protocol/jobs/terminal-states.ts';
+import { isBarred } from '../../../protocol/contracts/ledger.ts';
+import { queueContract } from '../../../protocol/contracts/queue.ts';
+import type { Handlers } from '../../../platform/service.ts';
 import { labelMessages } from './records/appender.ts';
 import { recordViewsOf } from './record-views.ts';
 import { fetchRemoteCheckpoints } from './checkpoints/remote-checkpoints.ts';

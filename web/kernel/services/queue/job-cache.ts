@@ -1,10 +1,10 @@
 // Caches the ledger's job summaries for the queue, and waits for input that the ledger has not
 // published yet.
-import type { JobId } from '../../lib/ids.ts';
-import { ledgerContract, type JobSummary } from '../../protocol/contracts/ledger.ts';
-import type { queueContract } from '../../protocol/contracts/queue.ts';
-import { hasEnded } from '../../lib/jobs/terminal-states.ts';
-import type { ServiceContext } from '../../service.ts';
+import type { JobId } from '../../../lib/ids.ts';
+import { ledgerContract, type JobSummary } from '../../../protocol/contracts/ledger.ts';
+import type { queueContract } from '../../../protocol/contracts/queue.ts';
+import { hasEnded } from '../../../protocol/jobs/terminal-states.ts';
+import type { ServiceContext } from '../../../platform/service.ts';
 
 /** A part may arrive before the append that brings its input, and waits this long for it. */
 const appendWaitMs = 1_000;

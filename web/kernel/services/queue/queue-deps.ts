@@ -1,7 +1,7 @@
 // The components and helpers that the queue service shares with its handlers and its sweeper.
-import type { RecordId } from '../../lib/ids.ts';
-import type { queueContract } from '../../protocol/contracts/queue.ts';
-import type { ServiceContext } from '../../service.ts';
+import type { RecordId } from '../../../lib/ids.ts';
+import type { queueContract } from '../../../protocol/contracts/queue.ts';
+import type { ServiceContext } from '../../../platform/service.ts';
 import type { RecordAppender } from './records/appender.ts';
 import type { RecordIndex } from './records/record-index.ts';
 import type { CheckpointStore } from './checkpoints/checkpoint-store.ts';

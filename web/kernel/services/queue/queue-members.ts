@@ -1,9 +1,9 @@
 // The queue's index of the membership view: which peer leads each store, who is suspected, and
 // which stores are away.
-import { evictOldest } from '../../lib/collections/evict-oldest.ts';
-import type { IdentityId, PeerId, StoreId } from '../../lib/ids.ts';
-import { holdersLostMs } from '../../limits.ts';
-import type { GroupView, Member } from '../../protocol/contracts/membership.ts';
+import { evictOldest } from '../../../lib/collections/evict-oldest.ts';
+import type { IdentityId, PeerId, StoreId } from '../../../lib/ids.ts';
+import { holdersLostMs } from '../../../protocol/limits.ts';
+import type { GroupView, Member } from '../../../protocol/contracts/membership.ts';
 import { majorityOf, type HolderCandidate } from './records/holder-selection.ts';
 
 export class QueueMembers {

@@ -1,10 +1,10 @@
 // Garbage collection for the queue: drops records and checkpoints whose items are decided, whose
 // job has ended or is unknown, or whose holders are lost.
-import type { JobId, RecordId } from '../../lib/ids.ts';
-import { hasEnded } from '../../lib/jobs/terminal-states.ts';
-import { ledgerContract, runsElsewhere } from '../../protocol/contracts/ledger.ts';
-import { hasCheckpoints } from '../../protocol/jobs/job-manifest.ts';
-import type { Range } from '../../protocol/schemas.ts';
+import type { JobId, RecordId } from '../../../lib/ids.ts';
+import { hasEnded } from '../../../protocol/jobs/terminal-states.ts';
+import { ledgerContract, runsElsewhere } from '../../../protocol/contracts/ledger.ts';
+import { hasCheckpoints } from '../../../protocol/jobs/job-manifest.ts';
+import type { Range } from '../../../protocol/schemas.ts';
 import type { QueuedRecord } from './records/record-index.ts';
 import type { QueueDeps } from './queue-deps.ts';
 import type { RecordSync } from './record-sync.ts';

@@ -1,10 +1,10 @@
 // Spreads queue records between members: pulls those that this tab has missed, and offers those
 // that it has restored from storage.
-import type { PeerId, RecordId } from '../../lib/ids.ts';
-import { callTimeoutMs } from '../../limits.ts';
-import type { Member } from '../../protocol/contracts/membership.ts';
-import { queueContract } from '../../protocol/contracts/queue.ts';
-import type { ServiceContext } from '../../service.ts';
+import type { PeerId, RecordId } from '../../../lib/ids.ts';
+import { callTimeoutMs } from '../../../protocol/limits.ts';
+import type { Member } from '../../../protocol/contracts/membership.ts';
+import { queueContract } from '../../../protocol/contracts/queue.ts';
+import type { ServiceContext } from '../../../platform/service.ts';
 import type { RecordAppender } from './records/appender.ts';
 import type { QueuedRecord } from './records/record-index.ts';
 import type { QueueMembers } from './queue-members.ts';

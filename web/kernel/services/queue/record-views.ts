@@ -1,7 +1,7 @@
 // Describes a job's queue to other services: its records, and the runs that have outlived theirs.
-import type { JobId } from '../../lib/ids.ts';
-import { recordsPerJobMax } from '../../limits.ts';
-import type { RecordView } from '../../protocol/contracts/queue.ts';
+import type { JobId } from '../../../lib/ids.ts';
+import { recordsPerJobMax } from '../../../protocol/limits.ts';
+import type { RecordView } from '../../../protocol/contracts/queue.ts';
 import type { KnownRun } from './claims/run-table.ts';
 import type { QueueDeps } from './queue-deps.ts';
 

@@ -1,11 +1,11 @@
 // Clusters of queues over an in-test network (web/kernel/testing/queue-cluster.ts).
 import { describe, expect, it } from 'vitest';
-import type { RecordId } from '../../lib/ids.ts';
-import { failure, unwrap } from '../../lib/outcome.ts';
-import { leaseMs, leaseOwnerShare, leaseRenewEveryMs } from '../../limits.ts';
-import { memoryStorage } from '../../memory-storage.ts';
-import type { Storage } from '../../platform.ts';
-import { queueContract, type Claim } from '../../protocol/contracts/queue.ts';
+import type { RecordId } from '../../../lib/ids.ts';
+import { failure, unwrap } from '../../../lib/outcome.ts';
+import { leaseMs, leaseOwnerShare, leaseRenewEveryMs } from '../../../protocol/limits.ts';
+import { memoryStorage } from '../../../platform/memory-storage.ts';
+import type { Storage } from '../../../platform/ports.ts';
+import { queueContract, type Claim } from '../../../protocol/contracts/queue.ts';
 import {
   QueueCluster,
   group,
@@ -16,7 +16,7 @@ import {
 } from '../../testing/queue-cluster.ts';
 import { seededRandom } from '../../testing/seeded-random.ts';
 import { testDigest } from '../../testing/test-crypto.ts';
-import { rendezvousRank } from '../../lib/distributed/rendezvous-hashing.ts';
+import { rendezvousRank } from '../../../lib/distributed/rendezvous-hashing.ts';
 import { claimSlotMs, claimSlotsMax } from './claims/claim-order.ts';
 import { encodeRecord } from './records/record-erasure-codec.ts';
 

@@ -1,6 +1,6 @@
 // The queue service: the ordered queue of parts (rules 2 to 5, 7, 8). This file wires together the
 // holder, the claimant, the appender and the sweeper, and publishes the backlog.
-import { hexOf } from '../../lib/bytes/bytes.ts';
+import { hexOf } from '../../../lib/bytes/bytes.ts';
 import {
   isHex64,
   identityId,
@@ -9,17 +9,17 @@ import {
   type JobId,
   type RecordId,
   type StoreId,
-} from '../../lib/ids.ts';
-import { hasEnded } from '../../lib/jobs/terminal-states.ts';
-import { partsPerSubmitterMax } from '../../limits.ts';
-import { groupsContract } from '../../protocol/contracts/groups.ts';
-import { ledgerContract } from '../../protocol/contracts/ledger.ts';
-import { membershipContract } from '../../protocol/contracts/membership.ts';
-import { queueContract } from '../../protocol/contracts/queue.ts';
-import { hasCheckpoints } from '../../protocol/jobs/job-manifest.ts';
-import { medianRttMs } from '../../protocol/median-rtt.ts';
-import { Timer } from '../../runtime/timer.ts';
-import type { Service, ServiceFactory } from '../../service.ts';
+} from '../../../lib/ids.ts';
+import { hasEnded } from '../../../protocol/jobs/terminal-states.ts';
+import { partsPerSubmitterMax } from '../../../protocol/limits.ts';
+import { groupsContract } from '../../../protocol/contracts/groups.ts';
+import { ledgerContract } from '../../../protocol/contracts/ledger.ts';
+import { membershipContract } from '../../../protocol/contracts/membership.ts';
+import { queueContract } from '../../../protocol/contracts/queue.ts';
+import { hasCheckpoints } from '../../../protocol/jobs/job-manifest.ts';
+import { medianRttMs } from '../../../protocol/median-rtt.ts';
+import { Timer } from '../../../platform/runtime/timer.ts';
+import type { Service, ServiceFactory } from '../../../platform/service.ts';
 import { RecordAppender } from './records/appender.ts';
 import { RecordIndex, type QueuedRecord } from './records/record-index.ts';
 import { CheckpointStore } from './checkpoints/checkpoint-store.ts';

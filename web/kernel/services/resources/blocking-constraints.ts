@@ -6,8 +6,12 @@
 //
 // A constraint applies immediately, and is lifted after its clear time. If it returns soon after
 // that, its clear time doubles, except that of pressure.
-import { workerMiB, type Limits, type MachineSignals } from '../../protocol/contracts/resources.ts';
-import type { ReasonCode } from '../../protocol/donors/idle-reasons.ts';
+import {
+  workerMiB,
+  type Limits,
+  type MachineSignals,
+} from '../../../protocol/contracts/resources.ts';
+import type { ReasonCode } from '../../../protocol/donors/idle-reasons.ts';
 import { scheduleStatusAt } from './weekly-schedule.ts';
 
 const batteryLow = 0.2;

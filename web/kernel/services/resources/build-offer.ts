@@ -1,7 +1,7 @@
 // Builds the offer that this tab advertises to its group.
-import type { ResourceState, WorkerCounts } from '../../protocol/contracts/resources.ts';
-import type { ReasonCode } from '../../protocol/donors/idle-reasons.ts';
-import { storeNodeReason, type Offer, type WebKitSupport } from '../../protocol/donors/offer.ts';
+import type { ResourceState, WorkerCounts } from '../../../protocol/contracts/resources.ts';
+import type { ReasonCode } from '../../../protocol/donors/idle-reasons.ts';
+import { storeNodeReason, type Offer, type WebKitSupport } from '../../../protocol/donors/offer.ts';
 
 export interface OfferInputs {
   readonly resources: ResourceState;

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { identityId } from '../../lib/ids.ts';
-import { followMax, neverMax } from '../../protocol/contracts/resources.ts';
+import { identityId } from '../../../lib/ids.ts';
+import { followMax, neverMax } from '../../../protocol/contracts/resources.ts';
 import { mergeChosenLimits } from './chosen-limits.ts';
 
 const id = (n: number) => identityId(n.toString(16).padStart(64, '0'));

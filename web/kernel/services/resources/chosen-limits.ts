@@ -5,7 +5,7 @@ import {
   limitsSchema,
   neverMax,
   type Limits,
-} from '../../protocol/contracts/resources.ts';
+} from '../../../protocol/contracts/resources.ts';
 
 /** Only explicit choices are stored, because a default may grow with the machine. */
 export const chosenLimitsSchema = v.partial(limitsSchema);

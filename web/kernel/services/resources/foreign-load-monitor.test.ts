@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import type { Machine } from '../../platform.ts';
+import type { Machine } from '../../../platform/ports.ts';
 import { SimulatedProcessor, type ProcessorOptions } from '../../testing/simulated-processor.ts';
 import { VirtualClock } from '../../testing/virtual-clock.ts';
 import { ForeignLoadMonitor } from './foreign-load-monitor.ts';

@@ -1,8 +1,8 @@
 // Samples the processor while workers run or are held back, and keeps the limits that follow from it
 // (load-limits.ts).
-import type { Clock, Machine } from '../../platform.ts';
-import type { ProbeMeasurement } from '../../protocol/sandbox/sandbox-types.ts';
-import { Timer } from '../../runtime/timer.ts';
+import type { Clock, Machine } from '../../../platform/ports.ts';
+import type { ProbeMeasurement } from '../../../protocol/sandbox/sandbox-types.ts';
+import { Timer } from '../../../platform/runtime/timer.ts';
 import { afterSample, noLoadLimits, type LoadLimits, type WorkerUse } from './load-limits.ts';
 import { measureOccupancy } from './measure-occupancy.ts';
 

@@ -1,7 +1,7 @@
 // Measures whether the processor has a spare core. Systems do not tell a page their load, so a scout
 // (a briefly busy thread) counts the time for which it is preempted.
-import type { Machine } from '../../platform.ts';
-import type { ProbeMeasurement } from '../../protocol/sandbox/sandbox-types.ts';
+import type { Machine } from '../../../platform/ports.ts';
+import type { ProbeMeasurement } from '../../../protocol/sandbox/sandbox-types.ts';
 import type { LoadSample } from './load-limits.ts';
 
 /** On Linux a thread that has slept is served first for some 10 ms, and sometimes for 20. */

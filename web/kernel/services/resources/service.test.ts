@@ -1,25 +1,25 @@
 import { expect, test, vi } from 'vitest';
 import { Dispatcher } from '../../dispatcher.ts';
-import { groupId, jobId, makePeerId } from '../../lib/ids.ts';
+import { groupId, jobId, makePeerId } from '../../../lib/ids.ts';
 import { migrateStorage } from '../../storage-migration.ts';
-import { memoryStorage } from '../../memory-storage.ts';
-import type { Machine, Platform, Storage } from '../../platform.ts';
-import { membershipContract } from '../../protocol/contracts/membership.ts';
+import { memoryStorage } from '../../../platform/memory-storage.ts';
+import type { Machine, Platform, Storage } from '../../../platform/ports.ts';
+import { membershipContract } from '../../../protocol/contracts/membership.ts';
 import {
   resourcesContract,
   type MachineSignals,
   type ResourceState,
-} from '../../protocol/contracts/resources.ts';
-import type { Offer } from '../../protocol/donors/offer.ts';
+} from '../../../protocol/contracts/resources.ts';
+import type { Offer } from '../../../protocol/donors/offer.ts';
 import { SecurityManager } from '../../security-manager.ts';
-import type { Service } from '../../service.ts';
+import type { Service } from '../../../platform/service.ts';
 import { fakeResourceState } from '../../testing/fake-resources.ts';
 import { seededRandom } from '../../testing/seeded-random.ts';
 import { testCoder } from '../../testing/test-coder.ts';
 import { testDigest, testSigner } from '../../testing/test-crypto.ts';
 import { stoppableService } from '../../testing/stoppable-service.ts';
 import { VirtualClock } from '../../testing/virtual-clock.ts';
-import { defaultLimits } from '../../protocol/contracts/default-limits.ts';
+import { defaultLimits } from '../../../protocol/contracts/default-limits.ts';
 import { resourcesService } from './service.ts';
 
 interface TabOptions {

@@ -2,23 +2,23 @@
 // input and the machine's signals, and decides again on each event (worker-policy.ts). It publishes
 // the result immediately, and advertises it to the group in membership's offer.
 import * as v from 'valibot';
-import { waitAtMost } from '../../lib/async/wait-at-most.ts';
-import { isHex64, jobId, type JobId } from '../../lib/ids.ts';
-import { FaultError } from '../../lib/outcome.ts';
-import { membershipContract } from '../../protocol/contracts/membership.ts';
+import { waitAtMost } from '../../../lib/async/wait-at-most.ts';
+import { isHex64, jobId, type JobId } from '../../../lib/ids.ts';
+import { FaultError } from '../../../lib/outcome.ts';
+import { membershipContract } from '../../../protocol/contracts/membership.ts';
 import {
   pauseMsMax,
   resourcesContract,
   type Limits,
   type ResourceState,
   type WorkerCounts,
-} from '../../protocol/contracts/resources.ts';
-import type { Offer } from '../../protocol/donors/offer.ts';
-import { Timer } from '../../runtime/timer.ts';
-import type { Service, ServiceContext, ServiceFactory } from '../../service.ts';
-import { consentKey, limitsKey, pauseKey } from '../../protocol/donors/choice-keys.ts';
+} from '../../../protocol/contracts/resources.ts';
+import type { Offer } from '../../../protocol/donors/offer.ts';
+import { Timer } from '../../../platform/runtime/timer.ts';
+import type { Service, ServiceContext, ServiceFactory } from '../../../platform/service.ts';
+import { consentKey, limitsKey, pauseKey } from '../../../protocol/donors/choice-keys.ts';
 import { chosenLimitsSchema, withoutUndefined, type ChosenLimits } from './chosen-limits.ts';
-import { defaultLimits } from '../../protocol/contracts/default-limits.ts';
+import { defaultLimits } from '../../../protocol/contracts/default-limits.ts';
 import {
   decideWorkers,
   initialPolicyMemory,

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
-import { TrafficAllowance } from '../../lib/traffic-allowance.ts';
-import { memoryStorage } from '../../memory-storage.ts';
-import { Scope } from '../../runtime/scope.ts';
+import { TrafficAllowance } from '../../../lib/traffic-allowance.ts';
+import { memoryStorage } from '../../../platform/memory-storage.ts';
+import { Scope } from '../../../platform/runtime/scope.ts';
 import { seededRandom } from '../../testing/seeded-random.ts';
 import { VirtualClock } from '../../testing/virtual-clock.ts';
 import { TrafficMeter } from './traffic-meter.ts';

@@ -1,10 +1,10 @@
 // Stores the count of today's traffic, so that neither a reload nor a crash resets it, and starts a
 // new count at midnight.
 import * as v from 'valibot';
-import type { TrafficLimits } from '../../lib/traffic-allowance.ts';
-import type { resourcesContract, ResourceState } from '../../protocol/contracts/resources.ts';
-import { amount, natural } from '../../protocol/schemas.ts';
-import type { ServiceContext } from '../../service.ts';
+import type { TrafficLimits } from '../../../lib/traffic-allowance.ts';
+import type { resourcesContract, ResourceState } from '../../../protocol/contracts/resources.ts';
+import { amount, natural } from '../../../protocol/schemas.ts';
+import type { ServiceContext } from '../../../platform/service.ts';
 
 const trafficKey = 'resources/traffic';
 const mebibyte = 1024 * 1024;

@@ -1,5 +1,5 @@
 // The hours of the week in which work may run. Pure; times are in the machine's own time zone.
-import type { Hours } from '../../protocol/contracts/resources.ts';
+import type { Hours } from '../../../protocol/contracts/resources.ts';
 
 const dayMs = 86_400_000;
 const minuteMs = 60_000;

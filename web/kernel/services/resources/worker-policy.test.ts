@@ -1,10 +1,10 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { jobId } from '../../lib/ids.ts';
-import type { MachineSignals } from '../../protocol/contracts/resources.ts';
+import { jobId } from '../../../lib/ids.ts';
+import type { MachineSignals } from '../../../protocol/contracts/resources.ts';
 import { clearMsMin, pressureDelayMs } from './blocking-constraints.ts';
 import { noForeignLoad } from './foreign-load-monitor.ts';
-import { defaultLimits } from '../../protocol/contracts/default-limits.ts';
+import { defaultLimits } from '../../../protocol/contracts/default-limits.ts';
 import {
   decideWorkers,
   initialPolicyMemory,

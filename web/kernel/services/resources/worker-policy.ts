@@ -14,14 +14,14 @@ import {
   type MachineSignals,
   type Reason,
   type ResourceState,
-} from '../../protocol/contracts/resources.ts';
-import type { JobId } from '../../lib/ids.ts';
+} from '../../../protocol/contracts/resources.ts';
+import type { JobId } from '../../../lib/ids.ts';
 import {
   localReasonMessage,
   isOverridableReason,
   type ReasonCode,
-} from '../../protocol/donors/idle-reasons.ts';
-import { usableCores } from '../../protocol/contracts/usable-cores.ts';
+} from '../../../protocol/donors/idle-reasons.ts';
+import { usableCores } from '../../../protocol/contracts/usable-cores.ts';
 import {
   evaluateConstraints,
   noConstraints,

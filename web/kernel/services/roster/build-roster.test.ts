@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { groupId, identityId, peerId } from '../../lib/ids.ts';
+import { groupId, identityId, peerId } from '../../../lib/ids.ts';
 import { rosterOf } from './build-roster.ts';
 
 type Work = readonly [items: number, itemMs: number];

@@ -1,21 +1,21 @@
 // Turns the tabs' reports into the roster: one line for each machine, and totals that are the sums
 // of those lines. Pure.
-import { groupBy } from '../../lib/collections/group-by.ts';
-import { nameOf } from '../../lib/identity/generated-names.ts';
-import { plainLine } from '../../lib/identity/invite-link.ts';
-import { sanitizeDisplayName } from '../../lib/identity/sanitize-display-name.ts';
-import type { GroupId, IdentityId, PeerId } from '../../lib/ids.ts';
-import { groupStatsOf, sumOfStats } from '../../protocol/contracts/census.ts';
-import type { Roster, RosterMachine, StatusReport } from '../../protocol/contracts/roster.ts';
-import { machinesOf, type Machine, type MachineTab } from '../../protocol/donors/machines.ts';
-import { storeNodeReason } from '../../protocol/donors/offer.ts';
+import { groupBy } from '../../../lib/collections/group-by.ts';
+import { nameOf } from '../../../lib/identity/generated-names.ts';
+import { plainLine } from '../../../lib/identity/invite-link.ts';
+import { sanitizeDisplayName } from '../../../lib/identity/sanitize-display-name.ts';
+import type { GroupId, IdentityId, PeerId } from '../../../lib/ids.ts';
+import { groupStatsOf, sumOfStats } from '../../../protocol/contracts/census.ts';
+import type { Roster, RosterMachine, StatusReport } from '../../../protocol/contracts/roster.ts';
+import { machinesOf, type Machine, type MachineTab } from '../../../protocol/donors/machines.ts';
+import { storeNodeReason } from '../../../protocol/donors/offer.ts';
 import {
   describePeerState,
   peerStateOf,
   runsOnlyJavaScript,
   type ObservedPeer,
-} from '../../protocol/donors/peer-state.ts';
-import type { Listing } from '../../protocol/contracts/roster-listing.ts';
+} from '../../../protocol/donors/peer-state.ts';
+import type { Listing } from '../../../protocol/contracts/roster-listing.ts';
 
 /** Without the server, a tab knows all of a member's report but its browser and its items. */
 export type KnownReport = Omit<StatusReport, 'browser' | 'items'> &

@@ -1,11 +1,11 @@
 // Fetches the tracker's listing, and keeps the reports in it so that the next one carries only
 // those that have changed.
-import { trackerContract } from '../../protocol/contracts/tracker.ts';
-import type { GroupId, PeerId } from '../../lib/ids.ts';
-import type { StatusReport } from '../../protocol/contracts/roster.ts';
-import type { MachineTab } from '../../protocol/donors/machines.ts';
-import { silentAfterMs, type Listing } from '../../protocol/contracts/roster-listing.ts';
-import type { ScopedBus } from '../../service.ts';
+import { trackerContract } from '../../../protocol/contracts/tracker.ts';
+import type { GroupId, PeerId } from '../../../lib/ids.ts';
+import type { StatusReport } from '../../../protocol/contracts/roster.ts';
+import type { MachineTab } from '../../../protocol/donors/machines.ts';
+import { silentAfterMs, type Listing } from '../../../protocol/contracts/roster-listing.ts';
+import type { ScopedBus } from '../../../platform/service.ts';
 import type { ListedTab, OpenedListing } from './build-roster.ts';
 import type { ReportCipher } from './report-cipher.ts';
 

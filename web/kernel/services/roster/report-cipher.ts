@@ -3,13 +3,13 @@
 import { xchacha20poly1305 } from '@noble/ciphers/chacha.js';
 import { sha256 } from '@noble/hashes/sha2.js';
 import { base64 } from '@scure/base';
-import { concatBytes } from '../../lib/bytes/bytes.ts';
-import { parse } from '../../lib/encoding/fast-validate.ts';
-import { decodeWire, encodeWire } from '../../lib/encoding/wire-codec.ts';
-import type { PeerId } from '../../lib/ids.ts';
-import type { Random } from '../../platform.ts';
-import { statusReportSchema, type StatusReport } from '../../protocol/contracts/roster.ts';
-import type { Self } from '../../service.ts';
+import { concatBytes } from '../../../lib/bytes/bytes.ts';
+import { parse } from '../../../lib/encoding/fast-validate.ts';
+import { decodeWire, encodeWire } from '../../../lib/encoding/wire-codec.ts';
+import type { PeerId } from '../../../lib/ids.ts';
+import type { Random } from '../../../platform/ports.ts';
+import { statusReportSchema, type StatusReport } from '../../../protocol/contracts/roster.ts';
+import type { Self } from '../../../platform/service.ts';
 
 const { nonceLength } = xchacha20poly1305;
 

@@ -1,10 +1,10 @@
 // Sends this tab's status report to the server for as long as somebody looks at the roster. It
 // renews no lease, so a dormant tab reports without waking.
-import { trackerContract } from '../../protocol/contracts/tracker.ts';
-import type { StatusReport } from '../../protocol/contracts/roster.ts';
-import { watchLeaseMs } from '../../protocol/contracts/roster-listing.ts';
-import { Timer } from '../../runtime/timer.ts';
-import type { ScopedBus } from '../../service.ts';
+import { trackerContract } from '../../../protocol/contracts/tracker.ts';
+import type { StatusReport } from '../../../protocol/contracts/roster.ts';
+import { watchLeaseMs } from '../../../protocol/contracts/roster-listing.ts';
+import { Timer } from '../../../platform/runtime/timer.ts';
+import type { ScopedBus } from '../../../platform/service.ts';
 import type { ReportCipher } from './report-cipher.ts';
 
 /** The shortest interval between reports of a changed state. */

@@ -1,21 +1,21 @@
 // The roster service lists the machines of all groups, including dormant donors. Each tab speaks
 // only for itself, through the tracker: a listing that members passed on would let them speak for
 // each other, and would not reach the dormant tabs without waking them.
-import { executorContract } from '../../protocol/contracts/executor.ts';
-import { schedulerContract } from '../../protocol/contracts/scheduler.ts';
-import type { GroupId, IdentityId } from '../../lib/ids.ts';
-import { FaultError } from '../../lib/outcome.ts';
-import { membershipContract, type Member } from '../../protocol/contracts/membership.ts';
-import { namesContract } from '../../protocol/contracts/names.ts';
+import { executorContract } from '../../../protocol/contracts/executor.ts';
+import { schedulerContract } from '../../../protocol/contracts/scheduler.ts';
+import type { GroupId, IdentityId } from '../../../lib/ids.ts';
+import { FaultError } from '../../../lib/outcome.ts';
+import { membershipContract, type Member } from '../../../protocol/contracts/membership.ts';
+import { namesContract } from '../../../protocol/contracts/names.ts';
 import {
   jobPrefixChars,
   rosterContract,
   type Roster,
   type StatusReport,
-} from '../../protocol/contracts/roster.ts';
-import { trackerContract } from '../../protocol/contracts/tracker.ts';
-import { isWorking } from '../../protocol/donors/peer-state.ts';
-import type { ServiceFactory } from '../../service.ts';
+} from '../../../protocol/contracts/roster.ts';
+import { trackerContract } from '../../../protocol/contracts/tracker.ts';
+import { isWorking } from '../../../protocol/donors/peer-state.ts';
+import type { ServiceFactory } from '../../../platform/service.ts';
 import { reportedNames, rosterOf, type KnownReport } from './build-roster.ts';
 import { ListingReader } from './listing-reader.ts';
 import { ReportCipher } from './report-cipher.ts';

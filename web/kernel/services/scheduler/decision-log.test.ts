@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { decisionsPerJobMax } from '../../protocol/jobs/scheduling-decisions.ts';
+import { decisionsPerJobMax } from '../../../protocol/jobs/scheduling-decisions.ts';
 import { someJob } from '../../testing/fake-jobs.ts';
 import { VirtualClock } from '../../testing/virtual-clock.ts';
 import { DecisionLog } from './decision-log.ts';

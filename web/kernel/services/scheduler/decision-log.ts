@@ -1,14 +1,14 @@
 // Remembers this tab's latest scheduling decisions about each job, to explain them to users.
-import { evictOldest } from '../../lib/collections/evict-oldest.ts';
-import type { JobId } from '../../lib/ids.ts';
-import { recentJobsMax } from '../../limits.ts';
-import type { Platform } from '../../platform.ts';
+import { evictOldest } from '../../../lib/collections/evict-oldest.ts';
+import type { JobId } from '../../../lib/ids.ts';
+import { recentJobsMax } from '../../../protocol/limits.ts';
+import type { Platform } from '../../../platform/ports.ts';
 import {
   decisionsPerJobMax,
   type DecisionReason,
   type LoggedDecision,
   type SchedulingDecision,
-} from '../../protocol/jobs/scheduling-decisions.ts';
+} from '../../../protocol/jobs/scheduling-decisions.ts';
 
 interface Entry extends SchedulingDecision {
   readonly at: number;

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import type { JobSummary } from '../../protocol/contracts/ledger.ts';
+import type { JobSummary } from '../../../protocol/contracts/ledger.ts';
 import { awaitsInput } from './job-predicates.ts';
 
 test.each([

@@ -1,7 +1,7 @@
 // Predicates on jobs, for claiming and planning. Pure.
-import { runsElsewhere, type JobSummary } from '../../protocol/contracts/ledger.ts';
-import { hasCheckpoints, isVoted } from '../../protocol/jobs/job-manifest.ts';
-import { undecidedCount } from '../../lib/jobs/item-counts.ts';
+import { runsElsewhere, type JobSummary } from '../../../protocol/contracts/ledger.ts';
+import { hasCheckpoints, isVoted } from '../../../protocol/jobs/job-manifest.ts';
+import { undecidedCount } from '../../../protocol/jobs/item-counts.ts';
 
 export const isJobActive = ({ state }: JobSummary) => state === 'queued' || state === 'running';
 

@@ -1,16 +1,16 @@
 // Reports a job's status in this group: what each member reports about it, combined with the
 // ledger. Any member can serve this.
-import type { JobId } from '../../lib/ids.ts';
-import { hasEnded } from '../../lib/jobs/terminal-states.ts';
-import { FaultError, unwrap } from '../../lib/outcome.ts';
-import { countItems, union } from '../../lib/collections/range-list.ts';
-import type { ReplyOf } from '../../protocol/contract.ts';
-import { executorContract } from '../../protocol/contracts/executor.ts';
-import { ledgerContract, type JobSummary } from '../../protocol/contracts/ledger.ts';
-import type { Member } from '../../protocol/contracts/membership.ts';
-import { queueContract } from '../../protocol/contracts/queue.ts';
-import { schedulerContract, statusRunsMax } from '../../protocol/contracts/scheduler.ts';
-import type { ServiceContext } from '../../service.ts';
+import type { JobId } from '../../../lib/ids.ts';
+import { hasEnded } from '../../../protocol/jobs/terminal-states.ts';
+import { FaultError, unwrap } from '../../../lib/outcome.ts';
+import { countItems, union } from '../../../lib/collections/range-list.ts';
+import type { ReplyOf } from '../../../protocol/contract.ts';
+import { executorContract } from '../../../protocol/contracts/executor.ts';
+import { ledgerContract, type JobSummary } from '../../../protocol/contracts/ledger.ts';
+import type { Member } from '../../../protocol/contracts/membership.ts';
+import { queueContract } from '../../../protocol/contracts/queue.ts';
+import { schedulerContract, statusRunsMax } from '../../../protocol/contracts/scheduler.ts';
+import type { ServiceContext } from '../../../platform/service.ts';
 import { pollTimeoutMs } from './timing.ts';
 
 type Scheduler = typeof schedulerContract;

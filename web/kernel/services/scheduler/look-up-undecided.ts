@@ -4,9 +4,9 @@ import {
   type DonorTally,
   type LongItem,
   type LookupScope,
-} from '../../protocol/contracts/ledger.ts';
-import type { Claim } from '../../protocol/contracts/queue.ts';
-import type { Bus } from '../../service.ts';
+} from '../../../protocol/contracts/ledger.ts';
+import type { Claim } from '../../../protocol/contracts/queue.ts';
+import type { Bus } from '../../../platform/service.ts';
 import { spansBefore, spansFrom, type UndecidedRange } from './spans.ts';
 
 export const undecidedSpansMax = 1_024;

@@ -9,21 +9,21 @@
 //   commit/         stores and announces results
 //   checkpoints/    saves the states of unfinished items
 //   verification/   votes, spot checks and audits
-import { FaultError } from '../../lib/outcome.ts';
-import type { JobId } from '../../lib/ids.ts';
-import { hasEnded } from '../../lib/jobs/terminal-states.ts';
+import { FaultError } from '../../../lib/outcome.ts';
+import type { JobId } from '../../../lib/ids.ts';
+import { hasEnded } from '../../../protocol/jobs/terminal-states.ts';
 import { pacedEvery } from '../../pace.ts';
-import { executorContract } from '../../protocol/contracts/executor.ts';
-import { groupsContract } from '../../protocol/contracts/groups.ts';
-import { ledgerContract, type JobSummary } from '../../protocol/contracts/ledger.ts';
-import { membershipContract } from '../../protocol/contracts/membership.ts';
-import { queueContract } from '../../protocol/contracts/queue.ts';
-import { resourcesContract } from '../../protocol/contracts/resources.ts';
-import { schedulerContract } from '../../protocol/contracts/scheduler.ts';
-import { Timer } from '../../runtime/timer.ts';
-import type { Service, ServiceFactory } from '../../service.ts';
-import { isVoted } from '../../protocol/jobs/job-manifest.ts';
-import { noTail } from '../../protocol/jobs/stragglers.ts';
+import { executorContract } from '../../../protocol/contracts/executor.ts';
+import { groupsContract } from '../../../protocol/contracts/groups.ts';
+import { ledgerContract, type JobSummary } from '../../../protocol/contracts/ledger.ts';
+import { membershipContract } from '../../../protocol/contracts/membership.ts';
+import { queueContract } from '../../../protocol/contracts/queue.ts';
+import { resourcesContract } from '../../../protocol/contracts/resources.ts';
+import { schedulerContract } from '../../../protocol/contracts/scheduler.ts';
+import { Timer } from '../../../platform/runtime/timer.ts';
+import type { Service, ServiceFactory } from '../../../platform/service.ts';
+import { isVoted } from '../../../protocol/jobs/job-manifest.ts';
+import { noTail } from '../../../protocol/jobs/stragglers.ts';
 import { DecisionLog } from './decision-log.ts';
 import { DonorLoop } from './donor/donor-loop.ts';
 import { DonorView } from './donor/donor-view.ts';

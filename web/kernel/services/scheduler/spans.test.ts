@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import type { Range } from '../../protocol/schemas.ts';
+import type { Range } from '../../../protocol/schemas.ts';
 import { countSpanItems, endAfter, spansBefore, spansFrom, splitIntoParts } from './spans.ts';
 
 describe('the rest of a split part', () => {

@@ -1,8 +1,8 @@
 // Spans are ranges of undecided items with their round, in ascending order and without overlaps.
-import { uncovered } from '../../lib/collections/uncovered-ranges.ts';
-import type { EventId, IdentityId } from '../../lib/ids.ts';
-import type { PartVotes } from '../../protocol/jobs/votes.ts';
-import type { Range } from '../../protocol/schemas.ts';
+import { uncovered } from '../../../lib/collections/uncovered-ranges.ts';
+import type { EventId, IdentityId } from '../../../lib/ids.ts';
+import type { PartVotes } from '../../../protocol/jobs/votes.ts';
+import type { Range } from '../../../protocol/schemas.ts';
 
 export interface RoundSpan {
   readonly range: Range;

@@ -1,7 +1,7 @@
 // Sends a request to the group that acts as a job's home.
 import { whileResponsive } from '../../call-watchdog.ts';
-import type { GroupId, JobId, PeerId } from '../../lib/ids.ts';
-import { failure, type Outcome } from '../../lib/outcome.ts';
+import type { GroupId, JobId, PeerId } from '../../../lib/ids.ts';
+import { failure, type Outcome } from '../../../lib/outcome.ts';
 import type { ShardsContext } from './shards-context.ts';
 
 /** `homes`: the home, then its standbys, which refuse until one has taken over. */

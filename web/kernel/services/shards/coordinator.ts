@@ -4,11 +4,11 @@
 // Groups lease items, not claims: a group that claimed parts in the home's queue would send every
 // renewal there, and a partition would end all its claims. Two homes may lease the same items,
 // which only wastes work.
-import { assert } from '../../lib/assert.ts';
-import type { EventId, GroupId, JobId } from '../../lib/ids.ts';
-import { speedLimitMsMax } from '../../lib/jobs/implausible-speed.ts';
-import { hasEnded, takesDeliveries } from '../../lib/jobs/terminal-states.ts';
-import { FaultError, unwrap } from '../../lib/outcome.ts';
+import { assert } from '../../../lib/assert.ts';
+import type { EventId, GroupId, JobId } from '../../../lib/ids.ts';
+import { speedLimitMsMax } from '../../../protocol/jobs/implausible-speed.ts';
+import { hasEnded, takesDeliveries } from '../../../protocol/jobs/terminal-states.ts';
+import { FaultError, unwrap } from '../../../lib/outcome.ts';
 import {
   countItems,
   hull,
@@ -16,28 +16,28 @@ import {
   subtract,
   union,
   type RangeList,
-} from '../../lib/collections/range-list.ts';
-import { uncovered } from '../../lib/collections/uncovered-ranges.ts';
-import { groupPeersMax, itemAttemptsMax } from '../../limits.ts';
-import type { RootStatus } from '../../protocol/contracts/ledger-shards.ts';
-import { ledgerContract, type JobSummary } from '../../protocol/contracts/ledger.ts';
-import { queueContract } from '../../protocol/contracts/queue.ts';
-import { schedulerContract } from '../../protocol/contracts/scheduler.ts';
+} from '../../../lib/collections/range-list.ts';
+import { uncovered } from '../../../lib/collections/uncovered-ranges.ts';
+import { groupPeersMax, itemAttemptsMax } from '../../../protocol/limits.ts';
+import type { RootStatus } from '../../../protocol/contracts/ledger-shards.ts';
+import { ledgerContract, type JobSummary } from '../../../protocol/contracts/ledger.ts';
+import { queueContract } from '../../../protocol/contracts/queue.ts';
+import { schedulerContract } from '../../../protocol/contracts/scheduler.ts';
 import {
   reportsMax,
   type Adoption,
   type Grant,
   type Heartbeat,
-} from '../../protocol/contracts/shards.ts';
-import type { EventBody } from '../../protocol/jobs/ledger-event.ts';
+} from '../../../protocol/contracts/shards.ts';
+import type { EventBody } from '../../../protocol/jobs/ledger-event.ts';
 import {
   hasCheckpoints,
   isVoted,
   quorumOf,
   type JobManifest,
-} from '../../protocol/jobs/job-manifest.ts';
-import { previousGroupsMax, shardRangesMax, type Delivery } from '../../protocol/jobs/shard.ts';
-import type { Range } from '../../protocol/schemas.ts';
+} from '../../../protocol/jobs/job-manifest.ts';
+import { previousGroupsMax, shardRangesMax, type Delivery } from '../../../protocol/jobs/shard.ts';
+import type { Range } from '../../../protocol/schemas.ts';
 import { takeCensus, type WorkerCensus } from './worker-census.ts';
 import { isRunning, type ShardsContext } from './shards-context.ts';
 import { LeaseMonitor } from './lease-monitor.ts';

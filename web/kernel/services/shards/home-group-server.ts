@@ -1,23 +1,23 @@
 // The home group's side of sharding. Any member serves other groups, which spreads links and
 // verification; the coordinator decides.
-import type { GroupId, JobId, PeerId } from '../../lib/ids.ts';
-import { waitAtMost } from '../../lib/async/wait-at-most.ts';
-import { evictOldest } from '../../lib/collections/evict-oldest.ts';
-import { hasEnded, takesDeliveries } from '../../lib/jobs/terminal-states.ts';
-import { FaultError, unwrap } from '../../lib/outcome.ts';
-import { heartbeatTimeoutMs, slowTransferMsMax } from '../../limits.ts';
-import { durabilityContract } from '../../protocol/contracts/durability.ts';
-import { ledgerContract, type JobSummary } from '../../protocol/contracts/ledger.ts';
+import type { GroupId, JobId, PeerId } from '../../../lib/ids.ts';
+import { waitAtMost } from '../../../lib/async/wait-at-most.ts';
+import { evictOldest } from '../../../lib/collections/evict-oldest.ts';
+import { hasEnded, takesDeliveries } from '../../../protocol/jobs/terminal-states.ts';
+import { FaultError, unwrap } from '../../../lib/outcome.ts';
+import { heartbeatTimeoutMs, slowTransferMsMax } from '../../../protocol/limits.ts';
+import { durabilityContract } from '../../../protocol/contracts/durability.ts';
+import { ledgerContract, type JobSummary } from '../../../protocol/contracts/ledger.ts';
 import {
   shardsContract,
   offersMax,
   type Grant,
   type Heartbeat,
   type JobOffer,
-} from '../../protocol/contracts/shards.ts';
-import { trackerContract } from '../../protocol/contracts/tracker.ts';
-import type { Delivery } from '../../protocol/jobs/shard.ts';
-import type { Call, Handlers } from '../../service.ts';
+} from '../../../protocol/contracts/shards.ts';
+import { trackerContract } from '../../../protocol/contracts/tracker.ts';
+import type { Delivery } from '../../../protocol/jobs/shard.ts';
+import type { Call, Handlers } from '../../../platform/service.ts';
 import { ShardCoordinator } from './coordinator.ts';
 import { JobDemand } from './job-demand.ts';
 import { heartbeatMsMin } from './job-session.ts';

@@ -1,15 +1,15 @@
 // Decides which jobs of this group are worth offering to others. A job that its home finishes soon
 // is never sharded. An open job is judged by all its rounds, because other groups start it only once.
-import type { JobId, PeerId } from '../../lib/ids.ts';
-import { unwrap } from '../../lib/outcome.ts';
-import { countItems } from '../../lib/collections/range-list.ts';
-import type { JobSummary } from '../../protocol/contracts/ledger.ts';
-import type { JobOffer } from '../../protocol/contracts/shards.ts';
-import { queueContract } from '../../protocol/contracts/queue.ts';
+import type { JobId, PeerId } from '../../../lib/ids.ts';
+import { unwrap } from '../../../lib/outcome.ts';
+import { countItems } from '../../../lib/collections/range-list.ts';
+import type { JobSummary } from '../../../protocol/contracts/ledger.ts';
+import type { JobOffer } from '../../../protocol/contracts/shards.ts';
+import { queueContract } from '../../../protocol/contracts/queue.ts';
 import { capacityOf } from './planner.ts';
 import { assumeWilling, workersOf } from './worker-census.ts';
 import { isRunning, type ShardsContext } from './shards-context.ts';
-import { undecidedCount } from '../../lib/jobs/item-counts.ts';
+import { undecidedCount } from '../../../protocol/jobs/item-counts.ts';
 
 /** Long enough for an engine to start and for the job's rate to show. */
 export const observeMs = 5_000;

@@ -1,16 +1,16 @@
 // One group's work on one job: heartbeats to its home, requests for shards, and deliveries.
-import { assert } from '../../lib/assert.ts';
-import { backoffMs } from '../../lib/async/backoff.ts';
-import type { EventId, GroupId, JobId } from '../../lib/ids.ts';
-import { unwrap } from '../../lib/outcome.ts';
-import { countItems, intersect, subtract, union } from '../../lib/collections/range-list.ts';
-import { heartbeatTimeoutMs } from '../../limits.ts';
-import type { ReplyOf } from '../../protocol/contract.ts';
-import type { ShardStatus } from '../../protocol/contracts/ledger-shards.ts';
-import { ledgerContract, type JobSummary } from '../../protocol/contracts/ledger.ts';
-import { schedulerContract } from '../../protocol/contracts/scheduler.ts';
-import { shardsContract, reportsMax, type Grant } from '../../protocol/contracts/shards.ts';
-import type { Shard } from '../../protocol/jobs/shard.ts';
+import { assert } from '../../../lib/assert.ts';
+import { backoffMs } from '../../../lib/async/backoff.ts';
+import type { EventId, GroupId, JobId } from '../../../lib/ids.ts';
+import { unwrap } from '../../../lib/outcome.ts';
+import { countItems, intersect, subtract, union } from '../../../lib/collections/range-list.ts';
+import { heartbeatTimeoutMs } from '../../../protocol/limits.ts';
+import type { ReplyOf } from '../../../protocol/contract.ts';
+import type { ShardStatus } from '../../../protocol/contracts/ledger-shards.ts';
+import { ledgerContract, type JobSummary } from '../../../protocol/contracts/ledger.ts';
+import { schedulerContract } from '../../../protocol/contracts/scheduler.ts';
+import { shardsContract, reportsMax, type Grant } from '../../../protocol/contracts/shards.ts';
+import type { Shard } from '../../../protocol/jobs/shard.ts';
 import { assumeWilling, takeCensus, type WorkerCensus } from './worker-census.ts';
 import { ShardDeliverer, type CallHome } from './shard-delivery.ts';
 import {

@@ -1,17 +1,17 @@
 // The coordinator's soft state: which groups are alive, and each lease's progress. After a
 // failover, heartbeats rebuild the progress, and the root ledger's history each group's record.
-import { backoffMs } from '../../lib/async/backoff.ts';
-import { evictOldest } from '../../lib/collections/evict-oldest.ts';
-import type { EventId, GroupId } from '../../lib/ids.ts';
-import { countItems, intersect, union } from '../../lib/collections/range-list.ts';
-import { groupPeersMax, heartbeatTimeoutMs, itemAttemptsMax } from '../../limits.ts';
-import type { Clock } from '../../platform.ts';
-import type { LeaseChange, RootStatus } from '../../protocol/contracts/ledger-shards.ts';
-import type { ShardReport } from '../../protocol/contracts/shards.ts';
-import { quorumOf, sharedFilesOf, type JobManifest } from '../../protocol/jobs/job-manifest.ts';
-import type { Range } from '../../protocol/schemas.ts';
-import { shardFragmentsMax, type Shard } from '../../protocol/jobs/shard.ts';
-import { noTail, type Tail } from '../../protocol/jobs/stragglers.ts';
+import { backoffMs } from '../../../lib/async/backoff.ts';
+import { evictOldest } from '../../../lib/collections/evict-oldest.ts';
+import type { EventId, GroupId } from '../../../lib/ids.ts';
+import { countItems, intersect, union } from '../../../lib/collections/range-list.ts';
+import { groupPeersMax, heartbeatTimeoutMs, itemAttemptsMax } from '../../../protocol/limits.ts';
+import type { Clock } from '../../../platform/ports.ts';
+import type { LeaseChange, RootStatus } from '../../../protocol/contracts/ledger-shards.ts';
+import type { ShardReport } from '../../../protocol/contracts/shards.ts';
+import { quorumOf, sharedFilesOf, type JobManifest } from '../../../protocol/jobs/job-manifest.ts';
+import type { Range } from '../../../protocol/schemas.ts';
+import { shardFragmentsMax, type Shard } from '../../../protocol/jobs/shard.ts';
+import { noTail, type Tail } from '../../../protocol/jobs/stragglers.ts';
 import { shardMsMax, type GroupLeases, type LeaseLoad } from './planner.ts';
 
 type Lease = RootStatus['leases'][number];

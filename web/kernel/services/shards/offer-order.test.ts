@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { jobId, type IdentityId } from '../../lib/ids.ts';
-import type { JobOffer } from '../../protocol/contracts/shards.ts';
+import { jobId, type IdentityId } from '../../../lib/ids.ts';
+import type { JobOffer } from '../../../protocol/contracts/shards.ts';
 import { hexNumber, someIdentity } from '../../testing/fake-jobs.ts';
 import { inFairOrder, SubmitterTurns, turnMs } from './offer-order.ts';
 

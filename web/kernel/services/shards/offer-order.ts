@@ -1,9 +1,9 @@
 // Orders job offers so that submitters share the network equally, however many jobs each has. Pure.
-import { groupBy } from '../../lib/collections/group-by.ts';
-import { rankByRendezvous } from '../../lib/distributed/rendezvous-hashing.ts';
-import type { IdentityId } from '../../lib/ids.ts';
-import { sizeClassOf } from '../../lib/jobs/size-class.ts';
-import type { JobOffer } from '../../protocol/contracts/shards.ts';
+import { groupBy } from '../../../lib/collections/group-by.ts';
+import { rankByRendezvous } from '../../../lib/distributed/rendezvous-hashing.ts';
+import type { IdentityId } from '../../../lib/ids.ts';
+import { sizeClassOf } from '../../../protocol/jobs/size-class.ts';
+import type { JobOffer } from '../../../protocol/contracts/shards.ts';
 
 /** How long a group serves a submitter while others wait: long enough to repay starting the job. */
 export const turnMs = 120_000;

@@ -1,10 +1,10 @@
 // A run is orphaned when its donor changes groups, or its group loses the shard. The donor then asks
 // the job's home to lease those items to its present group, where they are decided like any others.
-import { unwrap } from '../../lib/outcome.ts';
-import { ledgerContract } from '../../protocol/contracts/ledger.ts';
-import type { AnnouncedRun } from '../../protocol/contracts/queue.ts';
-import { schedulerContract } from '../../protocol/contracts/scheduler.ts';
-import { shardsContract } from '../../protocol/contracts/shards.ts';
+import { unwrap } from '../../../lib/outcome.ts';
+import { ledgerContract } from '../../../protocol/contracts/ledger.ts';
+import type { AnnouncedRun } from '../../../protocol/contracts/queue.ts';
+import { schedulerContract } from '../../../protocol/contracts/scheduler.ts';
+import { shardsContract } from '../../../protocol/contracts/shards.ts';
 import { callHome } from './call-home.ts';
 import { remoteTimeoutMs, type ShardsContext } from './shards-context.ts';
 

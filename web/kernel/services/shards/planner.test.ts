@@ -1,9 +1,9 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { eventId } from '../../lib/ids.ts';
-import { countItems } from '../../lib/collections/range-list.ts';
-import { shardsPerGroupMax } from '../../protocol/jobs/shard.ts';
+import { eventId } from '../../../lib/ids.ts';
+import { countItems } from '../../../lib/collections/range-list.ts';
+import { shardsPerGroupMax } from '../../../protocol/jobs/shard.ts';
 import { runScenario } from '../../testing/scheduling/run-scenario.ts';
 import { ShardScript } from '../../testing/scheduling/shard-script.ts';
 import {

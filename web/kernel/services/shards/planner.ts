@@ -6,8 +6,8 @@
 //
 // An open job may be a series of short rounds, each of which is over before stealing could even it
 // out. So there a group never gets more than its share of the undecided items.
-import type { EventId } from '../../lib/ids.ts';
-import { groupBy } from '../../lib/collections/group-by.ts';
+import type { EventId } from '../../../lib/ids.ts';
+import { groupBy } from '../../../lib/collections/group-by.ts';
 import {
   countItems,
   intersect,
@@ -17,17 +17,17 @@ import {
   takeLast,
   union,
   type RangeList,
-} from '../../lib/collections/range-list.ts';
-import { uncovered } from '../../lib/collections/uncovered-ranges.ts';
-import { recordItemsMax } from '../../limits.ts';
-import type { Range } from '../../protocol/schemas.ts';
-import { shardRangesMax, shardsPerGroupMax } from '../../protocol/jobs/shard.ts';
+} from '../../../lib/collections/range-list.ts';
+import { uncovered } from '../../../lib/collections/uncovered-ranges.ts';
+import { recordItemsMax } from '../../../protocol/limits.ts';
+import type { Range } from '../../../protocol/schemas.ts';
+import { shardRangesMax, shardsPerGroupMax } from '../../../protocol/jobs/shard.ts';
 import {
   isWorthCopying,
   noTail,
   tailEntriesMax,
   type Tail,
-} from '../../protocol/jobs/stragglers.ts';
+} from '../../../protocol/jobs/stragglers.ts';
 
 /** What a shard adds to the time of its items: a lease, claims, a bundle and its delivery. */
 export const shardLatencyMs = 1_000;

@@ -1,20 +1,20 @@
 // Spreads large jobs over all groups (rule 13). Leases make it efficient; no result depends on
 // them.
-import { GroupCaller } from '../../group-caller.ts';
-import { hasEnded } from '../../lib/jobs/terminal-states.ts';
-import { groupsContract } from '../../protocol/contracts/groups.ts';
-import { ledgerContract, type JobSummary } from '../../protocol/contracts/ledger.ts';
-import { membershipContract } from '../../protocol/contracts/membership.ts';
-import type { AnnouncedRun } from '../../protocol/contracts/queue.ts';
-import { schedulerContract } from '../../protocol/contracts/scheduler.ts';
-import { shardsContract } from '../../protocol/contracts/shards.ts';
-import { trackerContract } from '../../protocol/contracts/tracker.ts';
-import type { ServiceFactory } from '../../service.ts';
+import { GroupCaller } from '../../../platform/requests/group-caller.ts';
+import { hasEnded } from '../../../protocol/jobs/terminal-states.ts';
+import { groupsContract } from '../../../protocol/contracts/groups.ts';
+import { ledgerContract, type JobSummary } from '../../../protocol/contracts/ledger.ts';
+import { membershipContract } from '../../../protocol/contracts/membership.ts';
+import type { AnnouncedRun } from '../../../protocol/contracts/queue.ts';
+import { schedulerContract } from '../../../protocol/contracts/scheduler.ts';
+import { shardsContract } from '../../../protocol/contracts/shards.ts';
+import { trackerContract } from '../../../protocol/contracts/tracker.ts';
+import type { ServiceFactory } from '../../../platform/service.ts';
 import { ShardAgent } from './work-finding-agent.ts';
 import { HomeGroup } from './home-group-server.ts';
 import { adoptOrphan } from './orphan-adoption.ts';
 import { retryLater, type ShardsContext } from './shards-context.ts';
-import { isShardable } from '../../formats/job-rules.ts';
+import { isShardable } from '../../../protocol/formats/job-rules.ts';
 
 export const busyTickMs = 250;
 const tickMs = 1_000;

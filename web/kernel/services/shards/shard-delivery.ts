@@ -1,15 +1,15 @@
 // Bundles a shard's results and delivers them to the job's home.
-import type { JobId, PeerId } from '../../lib/ids.ts';
-import { unwrap, type Outcome } from '../../lib/outcome.ts';
-import { hull, union, type RangeList } from '../../lib/collections/range-list.ts';
-import { expiryGraceMs, slowTransferMsMax } from '../../limits.ts';
-import { blocksContract } from '../../protocol/contracts/blocks.ts';
-import { ledgerContract } from '../../protocol/contracts/ledger.ts';
-import { shardsContract } from '../../protocol/contracts/shards.ts';
-import type { JobManifest } from '../../protocol/jobs/job-manifest.ts';
-import { shardRangesMax, type Delivery, type Shard } from '../../protocol/jobs/shard.ts';
-import { jobTagOf } from '../../protocol/objects/retention-record.ts';
-import type { Bus } from '../../service.ts';
+import type { JobId, PeerId } from '../../../lib/ids.ts';
+import { unwrap, type Outcome } from '../../../lib/outcome.ts';
+import { hull, union, type RangeList } from '../../../lib/collections/range-list.ts';
+import { expiryGraceMs, slowTransferMsMax } from '../../../protocol/limits.ts';
+import { blocksContract } from '../../../protocol/contracts/blocks.ts';
+import { ledgerContract } from '../../../protocol/contracts/ledger.ts';
+import { shardsContract } from '../../../protocol/contracts/shards.ts';
+import type { JobManifest } from '../../../protocol/jobs/job-manifest.ts';
+import { shardRangesMax, type Delivery, type Shard } from '../../../protocol/jobs/shard.ts';
+import { jobTagOf } from '../../../protocol/objects/retention-record.ts';
+import type { Bus } from '../../../platform/service.ts';
 
 export type CallHome = <T>(request: (peer: PeerId) => Promise<Outcome<T>>) => Promise<Outcome<T>>;
 

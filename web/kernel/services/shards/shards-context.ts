@@ -1,12 +1,12 @@
 // The state and helpers that the components of the shards service share.
-import type { GroupCaller } from '../../group-caller.ts';
-import type { JobId, PeerId } from '../../lib/ids.ts';
-import { FaultError, unwrap } from '../../lib/outcome.ts';
-import type { GroupsView } from '../../protocol/contracts/groups.ts';
-import { ledgerContract, type JobSummary } from '../../protocol/contracts/ledger.ts';
-import type { Member } from '../../protocol/contracts/membership.ts';
-import type { shardsContract } from '../../protocol/contracts/shards.ts';
-import type { ServiceContext } from '../../service.ts';
+import type { GroupCaller } from '../../../platform/requests/group-caller.ts';
+import type { JobId, PeerId } from '../../../lib/ids.ts';
+import { FaultError, unwrap } from '../../../lib/outcome.ts';
+import type { GroupsView } from '../../../protocol/contracts/groups.ts';
+import { ledgerContract, type JobSummary } from '../../../protocol/contracts/ledger.ts';
+import type { Member } from '../../../protocol/contracts/membership.ts';
+import type { shardsContract } from '../../../protocol/contracts/shards.ts';
+import type { ServiceContext } from '../../../platform/service.ts';
 
 export interface ShardsContext {
   readonly context: ServiceContext<typeof shardsContract>;

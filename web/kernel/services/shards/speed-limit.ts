@@ -1,12 +1,12 @@
 // Limits a group that seems to answer without computing. A donor limits itself only beside others
 // of its own group. Pure.
-import { countItems } from '../../lib/collections/range-list.ts';
+import { countItems } from '../../../lib/collections/range-list.ts';
 import {
   headStartItems,
   isImplausiblyFast,
   speedLimitMsMax,
-} from '../../lib/jobs/implausible-speed.ts';
-import { heartbeatTimeoutMs } from '../../limits.ts';
+} from '../../../protocol/jobs/implausible-speed.ts';
+import { heartbeatTimeoutMs } from '../../../protocol/limits.ts';
 import type { GroupState } from './lease-monitor.ts';
 import { shardLatencyMs, shardMsMax, type GroupLeases } from './planner.ts';
 

@@ -1,16 +1,16 @@
 // The agent is the one member that finds work for its group: it learns from the tracker which
 // groups need workers, and chooses among their jobs.
-import type { GroupId, IdentityId, JobId } from '../../lib/ids.ts';
-import { unwrap } from '../../lib/outcome.ts';
-import { ledgerContract } from '../../protocol/contracts/ledger.ts';
-import { shardsContract, type JobOffer } from '../../protocol/contracts/shards.ts';
-import { trackerContract, type GroupDemand } from '../../protocol/contracts/tracker.ts';
+import type { GroupId, IdentityId, JobId } from '../../../lib/ids.ts';
+import { unwrap } from '../../../lib/outcome.ts';
+import { ledgerContract } from '../../../protocol/contracts/ledger.ts';
+import { shardsContract, type JobOffer } from '../../../protocol/contracts/shards.ts';
+import { trackerContract, type GroupDemand } from '../../../protocol/contracts/tracker.ts';
 import { assumeWilling } from './worker-census.ts';
 import { isRunning, remoteTimeoutMs, type ShardsContext } from './shards-context.ts';
 import type { JobDemand } from './job-demand.ts';
 import { SubmitterTurns } from './offer-order.ts';
 import { ShardSession } from './job-session.ts';
-import { undecidedCount } from '../../lib/jobs/item-counts.ts';
+import { undecidedCount } from '../../../protocol/jobs/item-counts.ts';
 
 /**
  * Donors divide their time among the jobs in the group, by fair queueing. Only with more submitters

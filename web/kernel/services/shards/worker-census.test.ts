@@ -1,10 +1,10 @@
 import { describe, expect, it } from 'vitest';
-import { jobId } from '../../lib/ids.ts';
-import { success } from '../../lib/outcome.ts';
-import type { Running } from '../../protocol/contracts/executor.ts';
-import type { Member } from '../../protocol/contracts/membership.ts';
-import type { Range } from '../../protocol/schemas.ts';
-import type { Bus } from '../../service.ts';
+import { jobId } from '../../../lib/ids.ts';
+import { success } from '../../../lib/outcome.ts';
+import type { Running } from '../../../protocol/contracts/executor.ts';
+import type { Member } from '../../../protocol/contracts/membership.ts';
+import type { Range } from '../../../protocol/schemas.ts';
+import type { Bus } from '../../../platform/service.ts';
 import { takeCensus } from './worker-census.ts';
 
 type Run = Pick<Running, 'range' | 'phase'>;

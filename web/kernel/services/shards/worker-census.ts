@@ -1,12 +1,12 @@
 // Polls the members of this group for their workers and running parts of a job.
-import { intersect, union } from '../../lib/collections/range-list.ts';
-import type { JobId } from '../../lib/ids.ts';
-import type { Member } from '../../protocol/contracts/membership.ts';
-import { schedulerContract } from '../../protocol/contracts/scheduler.ts';
-import type { ExclusionCode } from '../../protocol/donors/job-exclusions.ts';
-import type { Range } from '../../protocol/schemas.ts';
-import type { Bus } from '../../service.ts';
-import { queueContract } from '../../protocol/contracts/queue.ts';
+import { intersect, union } from '../../../lib/collections/range-list.ts';
+import type { JobId } from '../../../lib/ids.ts';
+import type { Member } from '../../../protocol/contracts/membership.ts';
+import { schedulerContract } from '../../../protocol/contracts/scheduler.ts';
+import type { ExclusionCode } from '../../../protocol/donors/job-exclusions.ts';
+import type { Range } from '../../../protocol/schemas.ts';
+import type { Bus } from '../../../platform/service.ts';
+import { queueContract } from '../../../protocol/contracts/queue.ts';
 
 const timeoutMs = 1_500;
 const willingCodes: readonly string[] = [

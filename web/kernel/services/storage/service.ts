@@ -1,16 +1,20 @@
 // The storage service lends this tab's store to users, as a device. Unlike an object, a value can
 // be replaced, has no copies, and is served only to the identity that stored it.
-import { blocksContract } from '../../protocol/contracts/blocks.ts';
-import { FaultError, ignoreFault, unwrap } from '../../lib/outcome.ts';
-import { jobLifeMsDefault, storedValuesBytesMax, storedValuesShare } from '../../limits.ts';
-import { abuseContract } from '../../protocol/contracts/abuse.ts';
-import { resourcesContract, type ResourceState } from '../../protocol/contracts/resources.ts';
-import { storageContract } from '../../protocol/contracts/storage.ts';
-import { retentionOf } from '../../protocol/objects/retention.ts';
-import { Denied, nothingDenied } from '../../protocol/operator/deny-list.ts';
-import { Semaphore } from '../../runtime/semaphore.ts';
-import { Timer } from '../../runtime/timer.ts';
-import { WithBuffers, type Call, type ServiceFactory } from '../../service.ts';
+import { blocksContract } from '../../../protocol/contracts/blocks.ts';
+import { FaultError, ignoreFault, unwrap } from '../../../lib/outcome.ts';
+import {
+  jobLifeMsDefault,
+  storedValuesBytesMax,
+  storedValuesShare,
+} from '../../../protocol/limits.ts';
+import { abuseContract } from '../../../protocol/contracts/abuse.ts';
+import { resourcesContract, type ResourceState } from '../../../protocol/contracts/resources.ts';
+import { storageContract } from '../../../protocol/contracts/storage.ts';
+import { retentionOf } from '../../../protocol/objects/retention.ts';
+import { Denied, nothingDenied } from '../../../protocol/operator/deny-list.ts';
+import { Semaphore } from '../../../platform/runtime/semaphore.ts';
+import { Timer } from '../../../platform/runtime/timer.ts';
+import { WithBuffers, type Call, type ServiceFactory } from '../../../platform/service.ts';
 import { chargeOf, ValueStore, type Address, type Entry } from './value-store.ts';
 
 const sweepEveryMs = 60_000;

@@ -1,9 +1,9 @@
 // The values on disk, and an index of them in memory. Calls that write must not overlap.
 import * as v from 'valibot';
-import type { IdentityId } from '../../lib/ids.ts';
-import { unwrap } from '../../lib/outcome.ts';
-import type { Storage, WriteOp } from '../../platform.ts';
-import { amount, identityIdSchema, natural } from '../../protocol/schemas.ts';
+import type { IdentityId } from '../../../lib/ids.ts';
+import { unwrap } from '../../../lib/outcome.ts';
+import type { Storage, WriteOp } from '../../../platform/ports.ts';
+import { amount, identityIdSchema, natural } from '../../../protocol/schemas.ts';
 
 const entryPrefix = 'storage/entries/';
 const valuePrefix = 'storage/values/';

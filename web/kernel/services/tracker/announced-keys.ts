@@ -3,7 +3,7 @@ import {
   keysPerFrameMax,
   keysPerPeerMax,
   type Announcement,
-} from '../../protocol/signaling/tracker.ts';
+} from '../../../protocol/signaling/tracker.ts';
 
 /** What a dormant tab announces: `keys`, and with `servesData` also those of its services. */
 export interface DormantKeys {

@@ -1,13 +1,13 @@
 // Sends requests to the tracker within its rate limit, and matches results to queries.
-import { TokenBucket } from '../../lib/async/token-bucket.ts';
-import type { Clock, TrackerPort } from '../../platform.ts';
+import { TokenBucket } from '../../../lib/async/token-bucket.ts';
+import type { Clock, TrackerPort } from '../../../platform/ports.ts';
 import {
   trackerRequestRate,
   type TrackerQuery,
   type TrackerRequest,
   type TrackerResult,
-} from '../../protocol/signaling/tracker.ts';
-import { Timer } from '../../runtime/timer.ts';
+} from '../../../protocol/signaling/tracker.ts';
+import { Timer } from '../../../platform/runtime/timer.ts';
 
 /**
  * Shorter than the default timeout of a call, so that callers get the offline result instead of a

@@ -1,14 +1,18 @@
 // Finds groups and their contacts: through the tracker, or among the neighbours while it is down.
-import { evictOldest } from '../../lib/collections/evict-oldest.ts';
-import type { GroupId } from '../../lib/ids.ts';
-import { sample } from '../../lib/collections/random-sample.ts';
-import { contactsMax, type GroupsView, type Neighbour } from '../../protocol/contracts/groups.ts';
-import type { Member } from '../../protocol/contracts/membership.ts';
-import type { GroupContacts } from '../../protocol/contracts/tracker.ts';
-import type { TrackerResult } from '../../protocol/signaling/tracker.ts';
-import { storeNodeKey } from '../../find-store-nodes.ts';
+import { evictOldest } from '../../../lib/collections/evict-oldest.ts';
+import type { GroupId } from '../../../lib/ids.ts';
+import { sample } from '../../../lib/collections/random-sample.ts';
+import {
+  contactsMax,
+  type GroupsView,
+  type Neighbour,
+} from '../../../protocol/contracts/groups.ts';
+import type { Member } from '../../../protocol/contracts/membership.ts';
+import type { GroupContacts } from '../../../protocol/contracts/tracker.ts';
+import type { TrackerResult } from '../../../protocol/signaling/tracker.ts';
+import { storeNodeKey } from '../../../platform/requests/find-store-nodes.ts';
 import type { TrackerClient } from './client.ts';
-import type { Platform } from '../../platform.ts';
+import type { Platform } from '../../../platform/ports.ts';
 
 /**
  * After an outage other tabs need up to this long to reconnect, so an empty result proves nothing

@@ -1,19 +1,19 @@
 // This tab's side of the tracker: keeps the server's soft state current, and falls back on the
 // neighbours when there is no server.
 import { sha256 } from '@noble/hashes/sha2.js';
-import { hexOf } from '../../lib/bytes/bytes.ts';
-import { encodeWire } from '../../lib/encoding/wire-codec.ts';
-import { groupStatsOf } from '../../protocol/contracts/census.ts';
-import { groupsContract, type GroupsView } from '../../protocol/contracts/groups.ts';
-import { membershipContract, type Member } from '../../protocol/contracts/membership.ts';
+import { hexOf } from '../../../lib/bytes/bytes.ts';
+import { encodeWire } from '../../../lib/encoding/wire-codec.ts';
+import { groupStatsOf } from '../../../protocol/contracts/census.ts';
+import { groupsContract, type GroupsView } from '../../../protocol/contracts/groups.ts';
+import { membershipContract, type Member } from '../../../protocol/contracts/membership.ts';
 import {
   statusJobsMax,
   trackerContract,
   type RunningJob,
-} from '../../protocol/contracts/tracker.ts';
-import type { TrackerFrame } from '../../protocol/signaling/tracker.ts';
-import { Timer } from '../../runtime/timer.ts';
-import type { ServiceFactory } from '../../service.ts';
+} from '../../../protocol/contracts/tracker.ts';
+import type { TrackerFrame } from '../../../protocol/signaling/tracker.ts';
+import { Timer } from '../../../platform/runtime/timer.ts';
+import type { ServiceFactory } from '../../../platform/service.ts';
 import { AnnouncedKeys, type DormantKeys } from './announced-keys.ts';
 import { TrackerClient } from './client.ts';
 import { GroupFinder, successorKey } from './group-finder.ts';

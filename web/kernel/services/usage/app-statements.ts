@@ -1,10 +1,10 @@
 // Polls the usage counters of apps, saves them as statements, and samples them for anomalies.
-import { evictOldest } from '../../lib/collections/evict-oldest.ts';
-import { roundUsed } from '../../lib/usage/resource-usage.ts';
-import { appsContract, type AppView } from '../../protocol/contracts/apps.ts';
-import { measures } from '../../protocol/contracts/usage.ts';
-import type { UsageLine } from '../../protocol/usage-schemas.ts';
-import type { ScopedBus } from '../../service.ts';
+import { evictOldest } from '../../../lib/collections/evict-oldest.ts';
+import { roundUsed } from '../../../protocol/usage/resource-usage.ts';
+import { appsContract, type AppView } from '../../../protocol/contracts/apps.ts';
+import { measures } from '../../../protocol/contracts/usage.ts';
+import type { UsageLine } from '../../../protocol/usage-schemas.ts';
+import type { ScopedBus } from '../../../platform/service.ts';
 import { AnomalyDetector } from './anomalies/anomaly-detector.ts';
 import { AppSamples } from './anomalies/app-samples.ts';
 import type { AnomalyHistoryStore } from './history-store.ts';

@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
-import { eventId, identityId, jobId, objectId } from '../../lib/ids.ts';
-import { parseMeteredUsage } from '../../lib/usage/sandbox-metering.ts';
-import type { Checkpoint } from '../../protocol/checkpoints/checkpoint.ts';
-import type { ComputedPart } from '../../protocol/contracts/ledger.ts';
+import { eventId, identityId, jobId, objectId } from '../../../lib/ids.ts';
+import { parseMeteredUsage } from '../../../protocol/usage/sandbox-metering.ts';
+import type { Checkpoint } from '../../../protocol/checkpoints/checkpoint.ts';
+import type { ComputedPart } from '../../../protocol/contracts/ledger.ts';
 import { usageLinesOf, type PartMeasurement } from './compute-statement.ts';
 
 const [donor, submitter] = [identityId('a'.repeat(64)), identityId('b'.repeat(64))];

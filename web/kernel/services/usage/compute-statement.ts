@@ -4,21 +4,21 @@
 // There is thus no second record that could disagree with the ledger. To keep events small, the
 // result object holds the measurements, and the signed checkpoints that credit a moved item's
 // earlier donors.
-import type { IdentityId, ObjectId } from '../../lib/ids.ts';
-import { countItems } from '../../lib/collections/range-list.ts';
+import type { IdentityId, ObjectId } from '../../../lib/ids.ts';
+import { countItems } from '../../../lib/collections/range-list.ts';
 import {
   addUsed,
   monthOf,
   roundUsed,
   type Resource,
   type ResourceUsage,
-} from '../../lib/usage/resource-usage.ts';
-import { computeTimeByDonor, type Checkpoint } from '../../protocol/checkpoints/checkpoint.ts';
-import type { ComputedPart, DecidedSpan } from '../../protocol/contracts/ledger.ts';
-import type { Statement } from '../../protocol/contracts/usage.ts';
-import type { JobManifest } from '../../protocol/jobs/job-manifest.ts';
-import type { Range } from '../../protocol/schemas.ts';
-import type { UsageLine } from '../../protocol/usage-schemas.ts';
+} from '../../../protocol/usage/resource-usage.ts';
+import { computeTimeByDonor, type Checkpoint } from '../../../protocol/checkpoints/checkpoint.ts';
+import type { ComputedPart, DecidedSpan } from '../../../protocol/contracts/ledger.ts';
+import type { Statement } from '../../../protocol/contracts/usage.ts';
+import type { JobManifest } from '../../../protocol/jobs/job-manifest.ts';
+import type { Range } from '../../../protocol/schemas.ts';
+import type { UsageLine } from '../../../protocol/usage-schemas.ts';
 
 /** A computed event, and those of its items that count. */
 export interface Credit {

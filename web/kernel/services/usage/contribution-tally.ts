@@ -1,9 +1,9 @@
 // Tallies which donor computed what, in one bundle or in many. Pure.
-import { sumEvidence, type Evidence } from '../../lib/verification/liar-evidence.ts';
-import type { ReplyOf } from '../../protocol/contract.ts';
-import type { ledgerContract, TeamContribution } from '../../protocol/contracts/ledger.ts';
-import type { Contributions } from '../../protocol/contracts/usage.ts';
-import { checksPerReplyMax, type Findings } from '../../protocol/jobs/votes.ts';
+import { sumEvidence, type Evidence } from '../../../protocol/verification/liar-evidence.ts';
+import type { ReplyOf } from '../../../protocol/contract.ts';
+import type { ledgerContract, TeamContribution } from '../../../protocol/contracts/ledger.ts';
+import type { Contributions } from '../../../protocol/contracts/usage.ts';
+import { checksPerReplyMax, type Findings } from '../../../protocol/jobs/votes.ts';
 import { partItemCount } from './compute-statement.ts';
 
 const authorsMax = 10_000;

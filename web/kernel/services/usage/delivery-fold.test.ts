@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
-import { eventId, groupId } from '../../lib/ids.ts';
-import { countItems } from '../../lib/collections/range-list.ts';
-import type { CountedDelivery } from '../../protocol/contracts/ledger.ts';
+import { eventId, groupId } from '../../../lib/ids.ts';
+import { countItems } from '../../../lib/collections/range-list.ts';
+import type { CountedDelivery } from '../../../protocol/contracts/ledger.ts';
 import { VirtualClock } from '../../testing/virtual-clock.ts';
 import { DeliveryFold, type DeliveryTerm } from './delivery-fold.ts';
 

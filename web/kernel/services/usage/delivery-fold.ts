@@ -1,10 +1,10 @@
 // Sums something over a job's bundles, a few at a time. Only the sum is retained, not the events
 // behind it.
-import { waitAtMost } from '../../lib/async/wait-at-most.ts';
-import { countItems, type RangeList } from '../../lib/collections/range-list.ts';
-import { singleFlight } from '../../lib/async/single-flight.ts';
-import type { Clock } from '../../platform.ts';
-import type { CountedDelivery } from '../../protocol/contracts/ledger.ts';
+import { waitAtMost } from '../../../lib/async/wait-at-most.ts';
+import { countItems, type RangeList } from '../../../lib/collections/range-list.ts';
+import { singleFlight } from '../../../lib/async/single-flight.ts';
+import type { Clock } from '../../../platform/ports.ts';
+import type { CountedDelivery } from '../../../protocol/contracts/ledger.ts';
 
 const concurrency = 6;
 const retryMs = 10_000;

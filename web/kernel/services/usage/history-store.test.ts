@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { identityId } from '../../lib/ids.ts';
-import { unwrap } from '../../lib/outcome.ts';
+import { identityId } from '../../../lib/ids.ts';
+import { unwrap } from '../../../lib/outcome.ts';
 import { TestGroup } from '../../testing/test-group.ts';
 import { AnomalyHistoryStore } from './history-store.ts';
 

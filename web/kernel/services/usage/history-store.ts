@@ -1,9 +1,9 @@
 // Persists the anomaly detector's histories across reloads, for the most recently watched jobs and
 // apps.
 import * as v from 'valibot';
-import type { Platform, WriteOp } from '../../platform.ts';
-import { measures } from '../../protocol/contracts/usage.ts';
-import { amount, hashSchema, identityIdSchema } from '../../protocol/schemas.ts';
+import type { Platform, WriteOp } from '../../../platform/ports.ts';
+import { measures } from '../../../protocol/contracts/usage.ts';
+import { amount, hashSchema, identityIdSchema } from '../../../protocol/schemas.ts';
 import type { SeriesHistory } from './anomalies/anomaly-detector.ts';
 import { binMs, binsMax } from './anomalies/binned-history.ts';
 

@@ -1,19 +1,19 @@
 // Keeps the saved statements of jobs up to date: on request, when a job goes quiet, and when it
 // ends, because it may then be archived or removed.
-import { forEachConcurrently } from '../../lib/async/for-each-concurrently.ts';
-import { waitAtMost } from '../../lib/async/wait-at-most.ts';
-import { evictOldest } from '../../lib/collections/evict-oldest.ts';
-import type { IdentityId, JobId } from '../../lib/ids.ts';
-import { hasEnded } from '../../lib/jobs/terminal-states.ts';
-import { FaultError, ignoreFault, unwrap } from '../../lib/outcome.ts';
-import { recentJobsMax } from '../../limits.ts';
-import { membershipContract, storesForOthers } from '../../protocol/contracts/membership.ts';
-import { ledgerContract, type JobSummary } from '../../protocol/contracts/ledger.ts';
-import type { Statement, usageContract } from '../../protocol/contracts/usage.ts';
-import { Reconciler } from '../../runtime/reconciler.ts';
-import { Semaphore } from '../../runtime/semaphore.ts';
-import { Timer } from '../../runtime/timer.ts';
-import type { ServiceContext } from '../../service.ts';
+import { forEachConcurrently } from '../../../lib/async/for-each-concurrently.ts';
+import { waitAtMost } from '../../../lib/async/wait-at-most.ts';
+import { evictOldest } from '../../../lib/collections/evict-oldest.ts';
+import type { IdentityId, JobId } from '../../../lib/ids.ts';
+import { hasEnded } from '../../../protocol/jobs/terminal-states.ts';
+import { FaultError, ignoreFault, unwrap } from '../../../lib/outcome.ts';
+import { recentJobsMax } from '../../../protocol/limits.ts';
+import { membershipContract, storesForOthers } from '../../../protocol/contracts/membership.ts';
+import { ledgerContract, type JobSummary } from '../../../protocol/contracts/ledger.ts';
+import type { Statement, usageContract } from '../../../protocol/contracts/usage.ts';
+import { Reconciler } from '../../../platform/runtime/reconciler.ts';
+import { Semaphore } from '../../../platform/runtime/semaphore.ts';
+import { Timer } from '../../../platform/runtime/timer.ts';
+import type { ServiceContext } from '../../../platform/service.ts';
 import { binMs } from './anomalies/binned-history.ts';
 import type { AnomalyHistoryStore } from './history-store.ts';
 import { JobUsage } from './job-usage.ts';

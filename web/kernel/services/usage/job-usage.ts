@@ -1,23 +1,23 @@
 // Collects one job's usage: events from the ledger, and measurements from the result objects.
-import { convictedBy } from '../../lib/verification/liar-evidence.ts';
-import type { IdentityId, JobId } from '../../lib/ids.ts';
-import { unwrap } from '../../lib/outcome.ts';
-import type { Platform } from '../../platform.ts';
+import { convictedBy } from '../../../protocol/verification/liar-evidence.ts';
+import type { IdentityId, JobId } from '../../../lib/ids.ts';
+import { unwrap } from '../../../lib/outcome.ts';
+import type { Platform } from '../../../platform/ports.ts';
 import {
   ledgerContract,
   partsPerReplyMax,
   type ComputedPart,
   type DecidedSpan,
-} from '../../protocol/contracts/ledger.ts';
+} from '../../../protocol/contracts/ledger.ts';
 import {
   measures,
   type Contributions,
   type Finding,
   type ShardSum,
   type Statement,
-} from '../../protocol/contracts/usage.ts';
-import type { JobManifest } from '../../protocol/jobs/job-manifest.ts';
-import type { ScopedBus } from '../../service.ts';
+} from '../../../protocol/contracts/usage.ts';
+import type { JobManifest } from '../../../protocol/jobs/job-manifest.ts';
+import type { ScopedBus } from '../../../platform/service.ts';
 import { AnomalyDetector } from './anomalies/anomaly-detector.ts';
 import { OverdueRunDetector, type ObservedRun } from './anomalies/overdue-runs.ts';
 import type { AnomalyHistoryStore } from './history-store.ts';

@@ -1,10 +1,10 @@
 import { expect, test } from 'vitest';
-import { jobId, objectId } from '../../lib/ids.ts';
-import { unwrap } from '../../lib/outcome.ts';
-import { encodeResultBlob } from '../../formats/result-blob-codec.ts';
-import { encodeResultMetadata, resultType } from '../../formats/result-metadata.ts';
-import { checkpointStatement } from '../../protocol/checkpoints/checkpoint.ts';
-import { blocksContract } from '../../protocol/contracts/blocks.ts';
+import { jobId, objectId } from '../../../lib/ids.ts';
+import { unwrap } from '../../../lib/outcome.ts';
+import { encodeResultBlob } from '../../../protocol/formats/result-blob-codec.ts';
+import { encodeResultMetadata, resultType } from '../../../protocol/formats/result-metadata.ts';
+import { checkpointStatement } from '../../../protocol/checkpoints/checkpoint.ts';
+import { blocksContract } from '../../../protocol/contracts/blocks.ts';
 import { TestGroup } from '../../testing/test-group.ts';
 import { testSigner } from '../../testing/test-crypto.ts';
 import { MeasurementReader } from './measurement-reader.ts';

@@ -1,15 +1,15 @@
 // Reads the measured usage of parts from their result objects.
-import type { IdentityId, JobId, ObjectId } from '../../lib/ids.ts';
-import { FileUses, type FileUse } from '../../lib/usage/sandbox-metering.ts';
-import { filesInBlob, receiptsInBlob } from '../../formats/result-blob-codec.ts';
-import { addUsed, roundUsed } from '../../lib/usage/resource-usage.ts';
-import type { Platform } from '../../platform.ts';
-import { checkpointStatement } from '../../protocol/checkpoints/checkpoint.ts';
-import { blocksContract } from '../../protocol/contracts/blocks.ts';
-import type { ComputedPart } from '../../protocol/contracts/ledger.ts';
-import { hasCheckpoints, type JobManifest } from '../../protocol/jobs/job-manifest.ts';
-import type { UsageLine } from '../../protocol/usage-schemas.ts';
-import type { Bus } from '../../service.ts';
+import type { IdentityId, JobId, ObjectId } from '../../../lib/ids.ts';
+import { FileUses, type FileUse } from '../../../protocol/usage/sandbox-metering.ts';
+import { filesInBlob, receiptsInBlob } from '../../../protocol/formats/result-blob-codec.ts';
+import { addUsed, roundUsed } from '../../../protocol/usage/resource-usage.ts';
+import type { Platform } from '../../../platform/ports.ts';
+import { checkpointStatement } from '../../../protocol/checkpoints/checkpoint.ts';
+import { blocksContract } from '../../../protocol/contracts/blocks.ts';
+import type { ComputedPart } from '../../../protocol/contracts/ledger.ts';
+import { hasCheckpoints, type JobManifest } from '../../../protocol/jobs/job-manifest.ts';
+import type { UsageLine } from '../../../protocol/usage-schemas.ts';
+import type { Bus } from '../../../platform/service.ts';
 import type { DeliveryTerm } from './delivery-fold.ts';
 import { ResultObjectCache } from './result-object-cache.ts';
 import {
@@ -18,7 +18,7 @@ import {
   type Credit,
   type PartMeasurement,
 } from './compute-statement.ts';
-import { resultMetadataOf } from '../../formats/result-metadata.ts';
+import { resultMetadataOf } from '../../../protocol/formats/result-metadata.ts';
 
 export interface UsageLinesResult {
   readonly lines: UsageLine[];

@@ -1,8 +1,8 @@
 // Watches the apps that this tab leads, and gives one up when its calls have become slow here. The
 // primary does this itself, because the owner may be away.
-import { appsContract, type AppView } from '../../protocol/contracts/apps.ts';
-import { Timer } from '../../runtime/timer.ts';
-import type { ScopedBus } from '../../service.ts';
+import { appsContract, type AppView } from '../../../protocol/contracts/apps.ts';
+import { Timer } from '../../../platform/runtime/timer.ts';
+import type { ScopedBus } from '../../../platform/service.ts';
 import { slowFactor } from './anomalies/anomaly-detector.ts';
 import type { AppStatements } from './app-statements.ts';
 

@@ -1,7 +1,7 @@
 // Reads and caches one value from each of a job's result objects, a few at a time.
-import { waitAtMost } from '../../lib/async/wait-at-most.ts';
-import type { ObjectId } from '../../lib/ids.ts';
-import type { Clock } from '../../platform.ts';
+import { waitAtMost } from '../../../lib/async/wait-at-most.ts';
+import type { ObjectId } from '../../../lib/ids.ts';
+import type { Clock } from '../../../platform/ports.ts';
 
 const concurrency = 8;
 /** An unavailable object is skipped for this long, so that it does not hold up the others. */

@@ -1,14 +1,14 @@
 // The usage service: builds statements on request, and saves those of apps and of jobs that have
 // gone quiet.
-import { jobId, type JobId } from '../../lib/ids.ts';
-import { ignoreFault, unwrap } from '../../lib/outcome.ts';
-import { loadHistory } from '../../load-history.ts';
-import { appsContract, type AppView } from '../../protocol/contracts/apps.ts';
-import { ledgerContract } from '../../protocol/contracts/ledger.ts';
-import { membershipContract } from '../../protocol/contracts/membership.ts';
-import { usageContract } from '../../protocol/contracts/usage.ts';
-import { Timer } from '../../runtime/timer.ts';
-import type { Service, ServiceFactory } from '../../service.ts';
+import { jobId, type JobId } from '../../../lib/ids.ts';
+import { ignoreFault, unwrap } from '../../../lib/outcome.ts';
+import { loadHistory } from '../../../platform/requests/load-history.ts';
+import { appsContract, type AppView } from '../../../protocol/contracts/apps.ts';
+import { ledgerContract } from '../../../protocol/contracts/ledger.ts';
+import { membershipContract } from '../../../protocol/contracts/membership.ts';
+import { usageContract } from '../../../protocol/contracts/usage.ts';
+import { Timer } from '../../../platform/runtime/timer.ts';
+import type { Service, ServiceFactory } from '../../../platform/service.ts';
 import { AppStatements } from './app-statements.ts';
 import { AnomalyHistoryStore } from './history-store.ts';
 import { JobStatements, jobsInMemoryMax } from './job-statements.ts';

@@ -1,20 +1,20 @@
 // Gathers the parts of a job that were computed in shards, from the bundles of deliveries.
-import { waitAtMost } from '../../lib/async/wait-at-most.ts';
-import { evictOldest } from '../../lib/collections/evict-oldest.ts';
-import { subtract, union } from '../../lib/collections/range-list.ts';
-import type { EventId, GroupId, IdentityId, JobId } from '../../lib/ids.ts';
-import { unwrap } from '../../lib/outcome.ts';
-import { Semaphore } from '../../runtime/semaphore.ts';
-import { slowTransferMsMax } from '../../limits.ts';
-import type { Platform } from '../../platform.ts';
+import { waitAtMost } from '../../../lib/async/wait-at-most.ts';
+import { evictOldest } from '../../../lib/collections/evict-oldest.ts';
+import { subtract, union } from '../../../lib/collections/range-list.ts';
+import type { EventId, GroupId, IdentityId, JobId } from '../../../lib/ids.ts';
+import { unwrap } from '../../../lib/outcome.ts';
+import { Semaphore } from '../../../platform/runtime/semaphore.ts';
+import { slowTransferMsMax } from '../../../protocol/limits.ts';
+import type { Platform } from '../../../platform/ports.ts';
 import {
   ledgerContract,
   type ComputedPart,
   type CountedDelivery,
-} from '../../protocol/contracts/ledger.ts';
-import type { ShardSum } from '../../protocol/contracts/usage.ts';
-import type { JobManifest } from '../../protocol/jobs/job-manifest.ts';
-import type { Bus } from '../../service.ts';
+} from '../../../protocol/contracts/ledger.ts';
+import type { ShardSum } from '../../../protocol/contracts/usage.ts';
+import type { JobManifest } from '../../../protocol/jobs/job-manifest.ts';
+import type { Bus } from '../../../platform/service.ts';
 import { DeliveryFold, type DeliverySum, type DeliveryTerm } from './delivery-fold.ts';
 import {
   mergeFiles,

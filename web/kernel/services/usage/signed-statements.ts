@@ -1,19 +1,19 @@
 // A submitter signs the statement of its job, so that any peer can verify it once the job is gone.
 // That also settles a cancelled job, whose results may still be arriving.
 import * as v from 'valibot';
-import { evictOldest } from '../../lib/collections/evict-oldest.ts';
-import { decodeWire, encodeWire } from '../../lib/encoding/wire-codec.ts';
-import { jobId, type JobId } from '../../lib/ids.ts';
-import { FaultError, unwrap } from '../../lib/outcome.ts';
-import { statementRetentionMs } from '../../limits.ts';
-import { ledgerContract, type JobSummary } from '../../protocol/contracts/ledger.ts';
+import { evictOldest } from '../../../lib/collections/evict-oldest.ts';
+import { decodeWire, encodeWire } from '../../../lib/encoding/wire-codec.ts';
+import { jobId, type JobId } from '../../../lib/ids.ts';
+import { FaultError, unwrap } from '../../../lib/outcome.ts';
+import { statementRetentionMs } from '../../../protocol/limits.ts';
+import { ledgerContract, type JobSummary } from '../../../protocol/contracts/ledger.ts';
 import {
   jobStatementSchema,
   type SignedStatement,
   type Statement,
   type usageContract,
-} from '../../protocol/contracts/usage.ts';
-import type { ServiceContext } from '../../service.ts';
+} from '../../../protocol/contracts/usage.ts';
+import type { ServiceContext } from '../../../platform/service.ts';
 import { callsIn } from './compute-statement.ts';
 import { contentOf, isSameWork, supersedes } from './statement-order.ts';
 import type { StatementStore, StoredStatement } from './statement-store.ts';

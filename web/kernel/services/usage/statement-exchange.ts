@@ -2,20 +2,20 @@
 // the store nodes. A reader lists what has changed at each holder, and fetches what it lacks.
 import { sha256 } from '@noble/hashes/sha2.js';
 import * as v from 'valibot';
-import { findStoreNodes } from '../../find-store-nodes.ts';
+import { findStoreNodes } from '../../../platform/requests/find-store-nodes.ts';
 import { Gossip } from '../../gossip/gossip.ts';
-import { GroupCaller } from '../../group-caller.ts';
-import { forEachConcurrently } from '../../lib/async/for-each-concurrently.ts';
-import { singleFlight } from '../../lib/async/single-flight.ts';
-import { waitAtMost } from '../../lib/async/wait-at-most.ts';
-import { hexOf } from '../../lib/bytes/bytes.ts';
-import { evictOldest } from '../../lib/collections/evict-oldest.ts';
-import { decodeWire, encodeWire } from '../../lib/encoding/wire-codec.ts';
-import { peerBelongsTo, type GroupId, type IdentityId, type PeerId } from '../../lib/ids.ts';
-import { FaultError, ignoreFault, unwrap } from '../../lib/outcome.ts';
-import { statementsMax } from '../../limits.ts';
-import { trackerContract } from '../../protocol/contracts/tracker.ts';
-import { membershipContract, type Member } from '../../protocol/contracts/membership.ts';
+import { GroupCaller } from '../../../platform/requests/group-caller.ts';
+import { forEachConcurrently } from '../../../lib/async/for-each-concurrently.ts';
+import { singleFlight } from '../../../lib/async/single-flight.ts';
+import { waitAtMost } from '../../../lib/async/wait-at-most.ts';
+import { hexOf } from '../../../lib/bytes/bytes.ts';
+import { evictOldest } from '../../../lib/collections/evict-oldest.ts';
+import { decodeWire, encodeWire } from '../../../lib/encoding/wire-codec.ts';
+import { peerBelongsTo, type GroupId, type IdentityId, type PeerId } from '../../../lib/ids.ts';
+import { FaultError, ignoreFault, unwrap } from '../../../lib/outcome.ts';
+import { statementsMax } from '../../../protocol/limits.ts';
+import { trackerContract } from '../../../protocol/contracts/tracker.ts';
+import { membershipContract, type Member } from '../../../protocol/contracts/membership.ts';
 import {
   usageContract,
   statementBytesMax,
@@ -27,8 +27,8 @@ import {
   type SignedStatement,
   type ListedStatement,
   type StatementSelection,
-} from '../../protocol/contracts/usage.ts';
-import { WithBuffers, type Handlers, type ServiceContext } from '../../service.ts';
+} from '../../../protocol/contracts/usage.ts';
+import { WithBuffers, type Handlers, type ServiceContext } from '../../../platform/service.ts';
 import { isSigned, type SignedStatements } from './signed-statements.ts';
 import type { StatementReports } from './statement-reports.ts';
 import { type StatementStore, type StoredStatement } from './statement-store.ts';

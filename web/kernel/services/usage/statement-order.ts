@@ -1,6 +1,6 @@
 // Decides which of two statements of one job stands. Pure.
 import { isNewer } from '../../gossip/gossip.ts';
-import type { Statement } from '../../protocol/contracts/usage.ts';
+import type { Statement } from '../../../protocol/contracts/usage.ts';
 import { callsIn, withEarlierAmounts } from './compute-statement.ts';
 
 const workIn = ({ lines }: Statement): string =>

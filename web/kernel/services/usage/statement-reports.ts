@@ -1,8 +1,8 @@
 // A submitter that never returns to its job signs nothing. Peers then report what they derived from
 // the ledger, which cannot be verified once that is gone. The site's own store is believed. Without
 // one, a report only continues a statement that is known to be unfinished, and is never saved.
-import { evictOldest } from '../../lib/collections/evict-oldest.ts';
-import type { Statement } from '../../protocol/contracts/usage.ts';
+import { evictOldest } from '../../../lib/collections/evict-oldest.ts';
+import type { Statement } from '../../../protocol/contracts/usage.ts';
 import { callsIn } from './compute-statement.ts';
 import { supersedes } from './statement-order.ts';
 import type { StatementStore } from './statement-store.ts';

@@ -1,11 +1,11 @@
 import { expect, test, vi } from 'vitest';
-import { identityId, type IdentityId } from '../../lib/ids.ts';
-import { statementRetentionMs } from '../../limits.ts';
-import { memoryStorage } from '../../memory-storage.ts';
+import { identityId, type IdentityId } from '../../../lib/ids.ts';
+import { statementRetentionMs } from '../../../protocol/limits.ts';
+import { memoryStorage } from '../../../platform/memory-storage.ts';
 import { seededRandom } from '../../testing/seeded-random.ts';
 import { StatementStore } from './statement-store.ts';
 
-vi.mock('../../limits.ts', async (original) => ({
+vi.mock('../../../protocol/limits.ts', async (original) => ({
   ...(await original<object>()),
   statementsMax: 10,
   statementsBytesMax: 10_000,

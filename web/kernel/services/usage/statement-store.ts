@@ -1,18 +1,22 @@
 // Stores usage statements beyond the life of their jobs: a job is gone after two weeks, but monthly
 // totals are needed later than that.
 import * as v from 'valibot';
-import { encodeWire } from '../../lib/encoding/wire-codec.ts';
-import type { IdentityId } from '../../lib/ids.ts';
-import { statementRetentionMs, statementsBytesMax, statementsMax } from '../../limits.ts';
-import type { Platform, WriteOp } from '../../platform.ts';
+import { encodeWire } from '../../../lib/encoding/wire-codec.ts';
+import type { IdentityId } from '../../../lib/ids.ts';
+import {
+  statementRetentionMs,
+  statementsBytesMax,
+  statementsMax,
+} from '../../../protocol/limits.ts';
+import type { Platform, WriteOp } from '../../../platform/ports.ts';
 import {
   signedStatementSchema,
   statementKeyPrefix,
   statementSchema,
   type Statement,
-} from '../../protocol/contracts/usage.ts';
-import { amount, natural } from '../../protocol/schemas.ts';
-import type { ExpiryClock } from '../../runtime/expiry-clock.ts';
+} from '../../../protocol/contracts/usage.ts';
+import { amount, natural } from '../../../protocol/schemas.ts';
+import type { ExpiryClock } from '../../../platform/runtime/expiry-clock.ts';
 
 /** Eviction empties the store to this share. It ranks all statements, so it makes room for many. */
 const fillAfterEviction = 0.95;

@@ -1,7 +1,7 @@
 // Runs a scripted scenario, as etcd's Raft tests do. Each line is a command: a method of a
 // `Script`, with words and `name=value` options. The planners' actions follow their command, after
 // "> ". Items are written as 3 or 0-9, and times as 300ms or 20s.
-import type { Range } from '../../protocol/schemas.ts';
+import type { Range } from '../../../protocol/schemas.ts';
 
 export type Options = Readonly<Record<string, string | undefined>>;
 

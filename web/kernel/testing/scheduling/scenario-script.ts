@@ -1,8 +1,8 @@
 // The commands of the scheduler's scenarios. They concern the last named job.
-import { jobId, type PeerId } from '../../lib/ids.ts';
-import { itemMsDefault } from '../../limits.ts';
-import type { JobManifest } from '../../protocol/jobs/job-manifest.ts';
-import type { Range } from '../../protocol/schemas.ts';
+import { jobId, type PeerId } from '../../../lib/ids.ts';
+import { itemMsDefault } from '../../../protocol/limits.ts';
+import type { JobManifest } from '../../../protocol/jobs/job-manifest.ts';
+import type { Range } from '../../../protocol/schemas.ts';
 import { hexNumber, manifestOf, someIdentity, summaryOf } from '../fake-jobs.ts';
 import { warmUpMs } from '../../services/scheduler/load/load-tracker.ts';
 import { planCopies } from '../../services/scheduler/planning/copies.ts';

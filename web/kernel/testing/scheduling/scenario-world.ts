@@ -1,12 +1,12 @@
 // The facts of a scripted scenario: members, jobs and parts. Each member tracks the load and plans
 // with the real code. Nothing happens by itself, so there is no queue, ledger or executor to fake.
-import { subtract, type RangeList } from '../../lib/collections/range-list.ts';
-import { recordId, storeId, type JobId, type RecordId } from '../../lib/ids.ts';
-import { longRunMsMin } from '../../limits.ts';
-import type { JobSummary } from '../../protocol/contracts/ledger.ts';
-import type { Member } from '../../protocol/contracts/membership.ts';
-import type { RecordView } from '../../protocol/contracts/queue.ts';
-import type { Range } from '../../protocol/schemas.ts';
+import { subtract, type RangeList } from '../../../lib/collections/range-list.ts';
+import { recordId, storeId, type JobId, type RecordId } from '../../../lib/ids.ts';
+import { longRunMsMin } from '../../../protocol/limits.ts';
+import type { JobSummary } from '../../../protocol/contracts/ledger.ts';
+import type { Member } from '../../../protocol/contracts/membership.ts';
+import type { RecordView } from '../../../protocol/contracts/queue.ts';
+import type { Range } from '../../../protocol/schemas.ts';
 import { hexNumber } from '../fake-jobs.ts';
 import { member } from '../fake-member.ts';
 import { isJobActive } from '../../services/scheduler/job-predicates.ts';

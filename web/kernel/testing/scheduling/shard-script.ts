@@ -1,6 +1,6 @@
 // The commands of the scenarios in which groups share one open job. The group `home` is its home.
-import { countItems, subtract, type RangeList } from '../../lib/collections/range-list.ts';
-import { uncovered } from '../../lib/collections/uncovered-ranges.ts';
+import { countItems, subtract, type RangeList } from '../../../lib/collections/range-list.ts';
+import { uncovered } from '../../../lib/collections/uncovered-ranges.ts';
 import { planShards, type JobBacklog, type LeaseLoad } from '../../services/shards/planner.ts';
 import { someEvent } from '../fake-jobs.ts';
 import { msOf, rangeOf, Script, textOf, type Options } from './run-scenario.ts';

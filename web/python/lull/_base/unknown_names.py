@@ -1,6 +1,6 @@
 """Detects misspelt names of options and settings that only the Python client sees.
 
-web/kernel/lib/unknown-names.ts does the same in TypeScript.
+web/lib/unknown-names.ts does the same in TypeScript.
 """
 
 from __future__ import annotations

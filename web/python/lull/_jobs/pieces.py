@@ -2,7 +2,7 @@
 
 The first call that needs such a piece of data contains it, and is called its carrier. Later calls
 name the piece's hash and its carrier. Donors put the data back before Python decodes a call
-(web/kernel/lib/jobs/item-pieces.ts), so each call still gets its own copy.
+(web/protocol/jobs/item-pieces.ts), so each call still gets its own copy.
 """
 
 from __future__ import annotations

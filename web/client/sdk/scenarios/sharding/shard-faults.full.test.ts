@@ -2,9 +2,9 @@
 import { expect, test } from 'vitest';
 import { soakTest } from '../../../../../e2e/harness/soak-test.ts';
 import { sized } from '../../../../../e2e/harness/soak-size.ts';
-import { eventId, jobId } from '../../../../kernel/lib/ids.ts';
-import { unwrap } from '../../../../kernel/lib/outcome.ts';
-import { ledgerContract } from '../../../../kernel/protocol/contracts/ledger.ts';
+import { eventId, jobId } from '../../../../lib/ids.ts';
+import { unwrap } from '../../../../lib/outcome.ts';
+import { ledgerContract } from '../../../../protocol/contracts/ledger.ts';
 import { scriptedSandbox } from '../../../../kernel/testing/scripted-sandbox.ts';
 import { catchUpJob } from '../../jobs/catch-up.ts';
 import { TestNetwork, tripled, tripleIn, type Tab } from '../../testing/test-network.ts';

@@ -1,11 +1,11 @@
 // Statements, overviews and findings of a job whose donors' events are in bundles.
 import { expect, test } from 'vitest';
 import { soakTest } from '../../../../../e2e/harness/soak-test.ts';
-import { unwrap } from '../../../../kernel/lib/outcome.ts';
-import { ledgerContract } from '../../../../kernel/protocol/contracts/ledger.ts';
-import { schedulerContract } from '../../../../kernel/protocol/contracts/scheduler.ts';
-import { usageContract } from '../../../../kernel/protocol/contracts/usage.ts';
-import { jobId } from '../../../../kernel/lib/ids.ts';
+import { unwrap } from '../../../../lib/outcome.ts';
+import { ledgerContract } from '../../../../protocol/contracts/ledger.ts';
+import { schedulerContract } from '../../../../protocol/contracts/scheduler.ts';
+import { usageContract } from '../../../../protocol/contracts/usage.ts';
+import { jobId } from '../../../../lib/ids.ts';
 import { TestNetwork, tripleIn, type Tab } from '../../testing/test-network.ts';
 // The SDK imports these on demand, which virtual time does not wait for.
 import { jobFindings } from '../../status/anomaly-findings.ts';

@@ -4,7 +4,7 @@ import { soakTest } from '../../../../../e2e/harness/soak-test.ts';
 import { sized } from '../../../../../e2e/harness/soak-size.ts';
 import { seededRandom } from '../../../../kernel/testing/seeded-random.ts';
 import { TestNetwork, tripled, type Tab } from '../../testing/test-network.ts';
-import { isWaitingFor } from '../../../../kernel/lib/jobs/activity.ts';
+import { isWaitingFor } from '../../../../protocol/jobs/activity.ts';
 
 const groupsThatRan = (tabs: readonly Tab[]) =>
   new Set(tabs.filter(({ started }) => started.length > 0).map(({ kernel }) => kernel.self.group()))

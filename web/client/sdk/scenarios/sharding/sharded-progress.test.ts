@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
-import { jobId } from '../../../../kernel/lib/ids.ts';
-import { unwrap } from '../../../../kernel/lib/outcome.ts';
-import { blocksContract } from '../../../../kernel/protocol/contracts/blocks.ts';
-import { ledgerContract } from '../../../../kernel/protocol/contracts/ledger.ts';
+import { jobId } from '../../../../lib/ids.ts';
+import { unwrap } from '../../../../lib/outcome.ts';
+import { blocksContract } from '../../../../protocol/contracts/blocks.ts';
+import { ledgerContract } from '../../../../protocol/contracts/ledger.ts';
 import { TestNetwork, tripleIn } from '../../testing/test-network.ts';
 
 const shapes = [

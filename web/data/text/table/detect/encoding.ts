@@ -43,7 +43,8 @@ export function guessEncodings(bytes: Uint8Array): EncodingGuess[] {
 }
 
 /** Counts the characters that are unlikely in words: neither letters, punctuation nor a price's €. */
-const oddness = ({ words }: EncodingGuess) => words.match(/[^\p{L}\p{M}\p{P}\s€]|€\p{L}/gu)?.length ?? 0;
+const oddness = ({ words }: EncodingGuess) =>
+  words.match(/[^\p{L}\p{M}\p{P}\s€]|€\p{L}/gu)?.length ?? 0;
 
 /** Words that show what the code pages disagree about. */
 function wordsWithNewBytes(bytes: Uint8Array): Uint8Array[] {

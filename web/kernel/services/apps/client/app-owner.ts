@@ -1,8 +1,8 @@
 // The owner's operations on an app: host, change, move, compare replicas, restart and end. All of
 // them throw FaultError.
-import type { PeerId } from '../../../lib/ids.ts';
-import { FaultError } from '../../../lib/outcome.ts';
-import { encodeWire } from '../../../lib/encoding/wire-codec.ts';
+import type { PeerId } from '../../../../lib/ids.ts';
+import { FaultError } from '../../../../lib/outcome.ts';
+import { encodeWire } from '../../../../lib/encoding/wire-codec.ts';
 import {
   appCallersMax,
   appManifestBytesMax,
@@ -13,11 +13,11 @@ import {
   type AppManifest,
   type History,
   type Revision,
-} from '../../../protocol/app-schemas.ts';
-import type { RequestOf } from '../../../protocol/contract.ts';
-import { appsContract, type AppChange } from '../../../protocol/contracts/apps.ts';
-import { membershipContract, type Member } from '../../../protocol/contracts/membership.ts';
-import { trackerContract } from '../../../protocol/contracts/tracker.ts';
+} from '../../../../protocol/app-schemas.ts';
+import type { RequestOf } from '../../../../protocol/contract.ts';
+import { appsContract, type AppChange } from '../../../../protocol/contracts/apps.ts';
+import { membershipContract, type Member } from '../../../../protocol/contracts/membership.ts';
+import { trackerContract } from '../../../../protocol/contracts/tracker.ts';
 import { keepRequestTimeoutMs } from '../keeper/keeper.ts';
 import {
   hasAppEnded,

@@ -1,7 +1,7 @@
 // Sends this tab's calls to one app. Only one batch is in flight, which keeps the calls in order. A
 // retry reuses its sequence number, so the app applies it only once.
-import { FaultError } from '../../../lib/outcome.ts';
-import { callTimeoutMs } from '../../../limits.ts';
+import { FaultError } from '../../../../lib/outcome.ts';
+import { callTimeoutMs } from '../../../../protocol/limits.ts';
 import {
   callBytesMax,
   callsStatement,
@@ -9,8 +9,8 @@ import {
   type AppResponse,
   type AppId,
   type Pass,
-} from '../../../protocol/app-schemas.ts';
-import { appsContract } from '../../../protocol/contracts/apps.ts';
+} from '../../../../protocol/app-schemas.ts';
+import { appsContract } from '../../../../protocol/contracts/apps.ts';
 import type { PrimaryRouter } from './primary-router.ts';
 import type { AppsContext, AppRegistry } from '../registry/app-registry.ts';
 

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { success } from '../../../lib/outcome.ts';
-import { saveFailureMessage } from '../../../protocol/app-schemas.ts';
+import { success } from '../../../../lib/outcome.ts';
+import { saveFailureMessage } from '../../../../protocol/app-schemas.ts';
 import { PrimaryRouter } from './primary-router.ts';
 
 /** Asks a keeper that never takes the request, and gives `problem` as its reason. */

@@ -1,9 +1,9 @@
 // Routes a request to an app's primary, following redirects and retrying until it succeeds.
-import type { PeerId } from '../../../lib/ids.ts';
-import { FaultError, type Outcome } from '../../../lib/outcome.ts';
-import { mayStopCalls, type AppId } from '../../../protocol/app-schemas.ts';
-import type { Answer } from '../../../protocol/transport/message.ts';
-import type { Scope } from '../../../runtime/scope.ts';
+import type { PeerId } from '../../../../lib/ids.ts';
+import { FaultError, type Outcome } from '../../../../lib/outcome.ts';
+import { mayStopCalls, type AppId } from '../../../../protocol/app-schemas.ts';
+import type { Answer } from '../../../../protocol/transport/message.ts';
+import type { Scope } from '../../../../platform/runtime/scope.ts';
 import { appMembersOf } from '../registry/registered-app.ts';
 import { type AppRegistry } from '../registry/app-registry.ts';
 

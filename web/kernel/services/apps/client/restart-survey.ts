@@ -2,8 +2,8 @@
 //
 // A restart is for a majority that is permanently lost. The owner signs a new history whose only
 // member is that log, and whose number fences the other logs.
-import type { PeerId } from '../../../lib/ids.ts';
-import { appsContract, type LogStatus } from '../../../protocol/contracts/apps.ts';
+import type { PeerId } from '../../../../lib/ids.ts';
+import { appsContract, type LogStatus } from '../../../../protocol/contracts/apps.ts';
 import { isCertified, isAppMember, type RegisteredApp } from '../registry/registered-app.ts';
 import { comparePositions } from '../raft/raft-types.ts';
 import type { AppsContext, AppRegistry } from '../registry/app-registry.ts';

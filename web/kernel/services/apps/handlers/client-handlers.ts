@@ -1,9 +1,9 @@
 // Handles requests from an app's owner and callers, and lookups in the registry.
-import { FaultError } from '../../../lib/outcome.ts';
-import { passStatement, type AppId } from '../../../protocol/app-schemas.ts';
-import { appsContract } from '../../../protocol/contracts/apps.ts';
-import { membershipContract } from '../../../protocol/contracts/membership.ts';
-import { WithBuffers, type Handlers } from '../../../service.ts';
+import { FaultError } from '../../../../lib/outcome.ts';
+import { passStatement, type AppId } from '../../../../protocol/app-schemas.ts';
+import { appsContract } from '../../../../protocol/contracts/apps.ts';
+import { membershipContract } from '../../../../protocol/contracts/membership.ts';
+import { WithBuffers, type Handlers } from '../../../../platform/service.ts';
 import { AppCaller } from '../client/caller.ts';
 import type { KeeperDeps } from '../keeper/keeper.ts';
 import type { KeeperManager } from '../keeper/keeper-manager.ts';

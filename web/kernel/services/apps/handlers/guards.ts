@@ -1,9 +1,9 @@
 // Checks on the sender of a request that the client and the replication handlers share.
-import { FaultError } from '../../../lib/outcome.ts';
-import { totalLength } from '../../../lib/bytes/buffer-list.ts';
-import type { Signer } from '../../../platform.ts';
-import { callsStatement, type AppId, type Calls } from '../../../protocol/app-schemas.ts';
-import type { Call } from '../../../service.ts';
+import { FaultError } from '../../../../lib/outcome.ts';
+import { totalLength } from '../../../../lib/bytes/buffer-list.ts';
+import type { Signer } from '../../../../platform/ports.ts';
+import { callsStatement, type AppId, type Calls } from '../../../../protocol/app-schemas.ts';
+import type { Call } from '../../../../platform/service.ts';
 import { callBatchBytesMax } from '../client/caller.ts';
 import type { Keeper } from '../keeper/keeper.ts';
 

@@ -1,10 +1,10 @@
 // Handles the requests that keep an app's replicas consistent: Raft messages, certificates, state
 // comparisons, forks and snapshots.
-import type { ObjectId, PeerId } from '../../../lib/ids.ts';
-import { FaultError } from '../../../lib/outcome.ts';
-import type { AppId } from '../../../protocol/app-schemas.ts';
-import type { appsContract } from '../../../protocol/contracts/apps.ts';
-import type { Call, Handlers } from '../../../service.ts';
+import type { ObjectId, PeerId } from '../../../../lib/ids.ts';
+import { FaultError } from '../../../../lib/outcome.ts';
+import type { AppId } from '../../../../protocol/app-schemas.ts';
+import type { appsContract } from '../../../../protocol/contracts/apps.ts';
+import type { Call, Handlers } from '../../../../platform/service.ts';
 import type { Keeper, KeeperDeps } from '../keeper/keeper.ts';
 import type { KeeperManager } from '../keeper/keeper-manager.ts';
 import { isCertified, appMembersOf, type RegisteredApp } from '../registry/registered-app.ts';

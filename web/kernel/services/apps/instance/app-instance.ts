@@ -1,14 +1,14 @@
 // A running app: the state machine that log entries are applied to. The same entries produce the
 // same state on every member.
-import { equalBytes } from '../../../lib/bytes/bytes.ts';
-import { evictOldest } from '../../../lib/collections/evict-oldest.ts';
-import type { ObjectId, PeerId } from '../../../lib/ids.ts';
-import { modulePathsOf } from '../../../lib/jobs/syscall-layer-types.ts';
-import { parse } from '../../../lib/encoding/fast-validate.ts';
-import { totalLength } from '../../../lib/bytes/buffer-list.ts';
-import { addUsed, type ResourceUsage } from '../../../lib/usage/resource-usage.ts';
-import { decodePlain, encodeValue } from '../../../lib/encoding/value-codec.ts';
-import type { Platform } from '../../../platform.ts';
+import { equalBytes } from '../../../../lib/bytes/bytes.ts';
+import { evictOldest } from '../../../../lib/collections/evict-oldest.ts';
+import type { ObjectId, PeerId } from '../../../../lib/ids.ts';
+import { modulePathsOf } from '../../../../protocol/jobs/syscall-layer-types.ts';
+import { parse } from '../../../../lib/encoding/fast-validate.ts';
+import { totalLength } from '../../../../lib/bytes/buffer-list.ts';
+import { addUsed, type ResourceUsage } from '../../../../protocol/usage/resource-usage.ts';
+import { decodePlain, encodeValue } from '../../../../lib/encoding/value-codec.ts';
+import type { Platform } from '../../../../platform/ports.ts';
 import {
   appStateBytesMax,
   variablesSchema,
@@ -18,8 +18,8 @@ import {
   type CallsCommand,
   type RevisionCommand,
   type Variables,
-} from '../../../protocol/app-schemas.ts';
-import type { SandboxJob } from '../../../protocol/sandbox/sandbox-types.ts';
+} from '../../../../protocol/app-schemas.ts';
+import type { SandboxJob } from '../../../../protocol/sandbox/sandbox-types.ts';
 import { parseAppManifest, applyRevision, type RegisteredApp } from '../registry/registered-app.ts';
 import type { AppObjects } from './app-object-store.ts';
 import type { AppResponses, SavedApp } from './saved-app.ts';

@@ -1,7 +1,7 @@
 // Keeps the sandboxes of a tab's apps within the donor's memory limit, and has the executor's jobs
 // make room for them.
-import { executorContract } from '../../../protocol/contracts/executor.ts';
-import type { Bus } from '../../../service.ts';
+import { executorContract } from '../../../../protocol/contracts/executor.ts';
+import type { Bus } from '../../../../platform/service.ts';
 
 interface Tenant {
   /** Must call `release`. */

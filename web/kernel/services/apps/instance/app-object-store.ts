@@ -1,17 +1,17 @@
 // Reads and writes an app's code, files and snapshots as objects.
-import { concatBytes } from '../../../lib/bytes/bytes.ts';
-import type { ObjectId } from '../../../lib/ids.ts';
-import { FaultError, unwrap } from '../../../lib/outcome.ts';
-import { evictOldest } from '../../../lib/collections/evict-oldest.ts';
-import { parse } from '../../../lib/encoding/fast-validate.ts';
-import { decodeWire, encodeLarge } from '../../../lib/encoding/wire-codec.ts';
+import { concatBytes } from '../../../../lib/bytes/bytes.ts';
+import type { ObjectId } from '../../../../lib/ids.ts';
+import { FaultError, unwrap } from '../../../../lib/outcome.ts';
+import { evictOldest } from '../../../../lib/collections/evict-oldest.ts';
+import { parse } from '../../../../lib/encoding/fast-validate.ts';
+import { decodeWire, encodeLarge } from '../../../../lib/encoding/wire-codec.ts';
 import {
   bufferBytesMax,
   buffersPerMessageMax,
   segmentBytes,
   slowTransferMsMax,
   stateBytesMax,
-} from '../../../limits.ts';
+} from '../../../../protocol/limits.ts';
 import {
   appResponseBytesMax,
   callsPerBatchMax,
@@ -19,9 +19,9 @@ import {
   type AppExpiry,
   type AppId,
   type AppManifest,
-} from '../../../protocol/app-schemas.ts';
-import { blocksContract } from '../../../protocol/contracts/blocks.ts';
-import type { FileRange } from '../../../protocol/sandbox/sandbox-types.ts';
+} from '../../../../protocol/app-schemas.ts';
+import { blocksContract } from '../../../../protocol/contracts/blocks.ts';
+import type { FileRange } from '../../../../protocol/sandbox/sandbox-types.ts';
 import {
   bytes,
   hashSchema,
@@ -29,9 +29,9 @@ import {
   objectIdSchema,
   peerIdSchema,
   positive,
-} from '../../../protocol/schemas.ts';
-import { usageLineSchema, usageLinesMax } from '../../../protocol/usage-schemas.ts';
-import type { Bus } from '../../../service.ts';
+} from '../../../../protocol/schemas.ts';
+import { usageLineSchema, usageLinesMax } from '../../../../protocol/usage-schemas.ts';
+import type { Bus } from '../../../../platform/service.ts';
 import * as v from 'valibot';
 import type { SavedApp } from './saved-app.ts';
 

@@ -1,23 +1,23 @@
 // A replica's sandbox. It stays open between calls, so that the app's state carries over.
-import { concatBytes } from '../../../lib/bytes/bytes.ts';
-import type { Layer } from '../../../lib/jobs/syscall-layer-types.ts';
-import { failure, success } from '../../../lib/outcome.ts';
-import type { ResourceUsage } from '../../../lib/usage/resource-usage.ts';
-import { encodePlain } from '../../../lib/encoding/value-codec.ts';
-import type { Sandbox, SandboxInstance } from '../../../platform.ts';
+import { concatBytes } from '../../../../lib/bytes/bytes.ts';
+import type { Layer } from '../../../../protocol/jobs/syscall-layer-types.ts';
+import { failure, success } from '../../../../lib/outcome.ts';
+import type { ResourceUsage } from '../../../../protocol/usage/resource-usage.ts';
+import { encodePlain } from '../../../../lib/encoding/value-codec.ts';
+import type { Sandbox, SandboxInstance } from '../../../../platform/ports.ts';
 import {
   appResponseBytesMax,
   unsaveableStateError,
   type AppId,
   type AppItem,
-} from '../../../protocol/app-schemas.ts';
+} from '../../../../protocol/app-schemas.ts';
 import type {
   FileRange,
   SandboxEvent,
   SandboxJob,
-} from '../../../protocol/sandbox/sandbox-types.ts';
-import type { LoadTimeouts } from '../../../protocol/sandbox/load-timeouts.ts';
-import { sandboxMiB } from '../../../protocol/sandbox/sandbox-size.ts';
+} from '../../../../protocol/sandbox/sandbox-types.ts';
+import type { LoadTimeouts } from '../../../../protocol/sandbox/load-timeouts.ts';
+import { sandboxMiB } from '../../../../protocol/sandbox/sandbox-size.ts';
 import type { AppMemory } from './app-memory.ts';
 import type { CoreLeases } from './core-leases.ts';
 

@@ -1,8 +1,8 @@
 import { expect, it } from 'vitest';
-import type { Running } from '../../../protocol/contracts/executor.ts';
-import { Scope } from '../../../runtime/scope.ts';
+import type { Running } from '../../../../protocol/contracts/executor.ts';
+import { Scope } from '../../../../platform/runtime/scope.ts';
 import { VirtualClock } from '../../../testing/virtual-clock.ts';
-import { executorContract } from '../../../protocol/contracts/executor.ts';
+import { executorContract } from '../../../../protocol/contracts/executor.ts';
 import { CoreLeases } from './core-leases.ts';
 
 function setUp(cores: number, shareOfTime: number) {

@@ -1,7 +1,7 @@
 // Schedules a tab's apps, first come first served, on cores leased from the executor, so that apps
 // and jobs together stay within the donor's limits.
-import { executorContract, type Running } from '../../../protocol/contracts/executor.ts';
-import { Timer } from '../../../runtime/timer.ts';
+import { executorContract, type Running } from '../../../../protocol/contracts/executor.ts';
+import { Timer } from '../../../../platform/runtime/timer.ts';
 import type { AppsContext } from '../registry/app-registry.ts';
 
 /**

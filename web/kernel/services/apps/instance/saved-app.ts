@@ -1,7 +1,7 @@
 // What a snapshot holds.
-import type { PeerId } from '../../../lib/ids.ts';
-import type { AppResponse, Revision } from '../../../protocol/app-schemas.ts';
-import type { UsageLine } from '../../../protocol/usage-schemas.ts';
+import type { PeerId } from '../../../../lib/ids.ts';
+import type { AppResponse, Revision } from '../../../../protocol/app-schemas.ts';
+import type { UsageLine } from '../../../../protocol/usage-schemas.ts';
 
 export type AppResponses = readonly AppResponse[];
 

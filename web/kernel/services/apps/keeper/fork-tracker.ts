@@ -2,18 +2,18 @@
 // new history forks from the old one. Tabs with a fenced log report their last call to the primary,
 // which compares it with that position. Followers copy the primary's record.
 import * as v from 'valibot';
-import type { PeerId } from '../../../lib/ids.ts';
-import { parse } from '../../../lib/encoding/fast-validate.ts';
-import { decodeWire, encodeWire } from '../../../lib/encoding/wire-codec.ts';
-import type { WriteOp } from '../../../platform.ts';
-import type { AppId } from '../../../protocol/app-schemas.ts';
+import type { PeerId } from '../../../../lib/ids.ts';
+import { parse } from '../../../../lib/encoding/fast-validate.ts';
+import { decodeWire, encodeWire } from '../../../../lib/encoding/wire-codec.ts';
+import type { WriteOp } from '../../../../platform/ports.ts';
+import type { AppId } from '../../../../protocol/app-schemas.ts';
 import {
   appsContract,
   forksMax,
   lineageSchema,
   type HistoryPosition,
   type Lineage,
-} from '../../../protocol/contracts/apps.ts';
+} from '../../../../protocol/contracts/apps.ts';
 import { comparePositions } from '../raft/raft-types.ts';
 import type { AppsContext } from '../registry/app-registry.ts';
 

@@ -2,15 +2,15 @@
 // keeper: it is discarded only when the app has ended, its members have replaced it, or it is overdue
 // and another app needs the room. A log fenced off by a restart is retained, so that the owner can go
 // back to it.
-import { evictOldest } from '../../../lib/collections/evict-oldest.ts';
-import type { ObjectId } from '../../../lib/ids.ts';
-import { hasAppExpired, successorOf, type AppId } from '../../../protocol/app-schemas.ts';
+import { evictOldest } from '../../../../lib/collections/evict-oldest.ts';
+import type { ObjectId } from '../../../../lib/ids.ts';
+import { hasAppExpired, successorOf, type AppId } from '../../../../protocol/app-schemas.ts';
 import {
   appsContract,
   appsMax,
   type HistoryPosition,
   type LogStatus,
-} from '../../../protocol/contracts/apps.ts';
+} from '../../../../protocol/contracts/apps.ts';
 import { Keeper, type KeeperDeps } from './keeper.ts';
 import { hasAppEnded, appMembersOf, type RegisteredApp } from '../registry/registered-app.ts';
 import { LogQuota } from '../raft/log-quota.ts';

@@ -4,16 +4,16 @@
 //
 // A move is a membership change. Calls are delayed only once the new tab has caught up, so the
 // pause is independent of the state's size.
-import { equalBytes } from '../../../lib/bytes/bytes.ts';
-import type { PeerId } from '../../../lib/ids.ts';
-import { FaultError } from '../../../lib/outcome.ts';
-import { encodeWire } from '../../../lib/encoding/wire-codec.ts';
+import { equalBytes } from '../../../../lib/bytes/bytes.ts';
+import type { PeerId } from '../../../../lib/ids.ts';
+import { FaultError } from '../../../../lib/outcome.ts';
+import { encodeWire } from '../../../../lib/encoding/wire-codec.ts';
 import {
   appsContract,
   reasonCharsMax,
   type ReplicaCondition,
   type ReplicaSetStatus,
-} from '../../../protocol/contracts/apps.ts';
+} from '../../../../protocol/contracts/apps.ts';
 import { MemberAddresses } from './member-addresses.ts';
 import { DivergenceCheck } from '../snapshots/divergence-check.ts';
 import type { ForkTracker } from './fork-tracker.ts';

@@ -3,10 +3,10 @@
 //
 // A member is named after the page load that created its log, so a store that loses its disk can
 // return only as a new member.
-import type { PeerId } from '../../../lib/ids.ts';
-import { evictOldest } from '../../../lib/collections/evict-oldest.ts';
-import { appsContract, type LogStatus } from '../../../protocol/contracts/apps.ts';
-import { Reconciler } from '../../../runtime/reconciler.ts';
+import type { PeerId } from '../../../../lib/ids.ts';
+import { evictOldest } from '../../../../lib/collections/evict-oldest.ts';
+import { appsContract, type LogStatus } from '../../../../protocol/contracts/apps.ts';
+import { Reconciler } from '../../../../platform/runtime/reconciler.ts';
 import { isSameIdentity, type RegisteredApp } from '../registry/registered-app.ts';
 import { comparePositions, type MemberId } from '../raft/raft-types.ts';
 import type { AppsContext, AppRegistry } from '../registry/app-registry.ts';

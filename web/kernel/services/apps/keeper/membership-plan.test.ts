@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { identityId, peerId, type PeerId } from '../../../lib/ids.ts';
-import type { Member } from '../../../protocol/contracts/membership.ts';
+import { identityId, peerId, type PeerId } from '../../../../lib/ids.ts';
+import type { Member } from '../../../../protocol/contracts/membership.ts';
 import {
   initialMemberCandidates,
   nextMembershipChange,

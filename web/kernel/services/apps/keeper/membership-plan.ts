@@ -3,8 +3,8 @@
 //
 // An absent member is removed only after it has been replaced. Otherwise the last tab to close at
 // night would be the only member.
-import type { IdentityId, PeerId } from '../../../lib/ids.ts';
-import type { Member } from '../../../protocol/contracts/membership.ts';
+import type { IdentityId, PeerId } from '../../../../lib/ids.ts';
+import type { Member } from '../../../../protocol/contracts/membership.ts';
 import { isSameIdentity } from '../registry/registered-app.ts';
 
 /**

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { peerId } from '../../../lib/ids.ts';
+import { peerId } from '../../../../lib/ids.ts';
 import { VirtualClock } from '../../../testing/virtual-clock.ts';
 import { ElectionTimeout, electionTimeoutMsMin } from './election-timeout.ts';
 

@@ -2,8 +2,8 @@
 // messages take much less than that, and an overloaded machine can stall a tab for seconds. So the
 // timeout grows to twice the silences of members that prove to be alive, as in an eventually perfect
 // failure detector (Chandra and Toueg, 1996). It shrinks again once they are prompt.
-import { evictOldest } from '../../../lib/collections/evict-oldest.ts';
-import type { Clock } from '../../../platform.ts';
+import { evictOldest } from '../../../../lib/collections/evict-oldest.ts';
+import type { Clock } from '../../../../platform/ports.ts';
 import type { MemberId } from './raft-types.ts';
 
 export const electionTimeoutMsMin = 600;

@@ -1,8 +1,8 @@
 // Counts Raft logs against the donor's storage limit by reserving space in the store. The headroom
 // lets calls in flight finish, and leadership be transferred, after the limit is reached.
-import type { Clock } from '../../../platform.ts';
-import { blocksContract } from '../../../protocol/contracts/blocks.ts';
-import type { Bus } from '../../../service.ts';
+import type { Clock } from '../../../../platform/ports.ts';
+import { blocksContract } from '../../../../protocol/contracts/blocks.ts';
+import type { Bus } from '../../../../platform/service.ts';
 
 const headroomBytes = 1024 * 1024;
 /**

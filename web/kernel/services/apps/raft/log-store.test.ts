@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
-import { success, unwrap } from '../../../lib/outcome.ts';
-import { memoryStorage } from '../../../memory-storage.ts';
+import { success, unwrap } from '../../../../lib/outcome.ts';
+import { memoryStorage } from '../../../../platform/memory-storage.ts';
 import { hexNumber, someActor, someIdentity } from '../../../testing/fake-jobs.ts';
 import { seededRandom } from '../../../testing/seeded-random.ts';
 import { VirtualClock } from '../../../testing/virtual-clock.ts';

@@ -1,21 +1,21 @@
 // Persists this store's Raft logs: a header per log and a row per entry. The table `meta` is
 // written with strict durability.
 import * as v from 'valibot';
-import { failure, success, type Outcome } from '../../../lib/outcome.ts';
-import { parse } from '../../../lib/encoding/fast-validate.ts';
-import { totalLength } from '../../../lib/bytes/buffer-list.ts';
-import { decodeWire, encodeWire } from '../../../lib/encoding/wire-codec.ts';
-import type { ObjectId } from '../../../lib/ids.ts';
-import type { Storage, WriteOp } from '../../../platform.ts';
+import { failure, success, type Outcome } from '../../../../lib/outcome.ts';
+import { parse } from '../../../../lib/encoding/fast-validate.ts';
+import { totalLength } from '../../../../lib/bytes/buffer-list.ts';
+import { decodeWire, encodeWire } from '../../../../lib/encoding/wire-codec.ts';
+import type { ObjectId } from '../../../../lib/ids.ts';
+import type { Storage, WriteOp } from '../../../../platform/ports.ts';
 import {
   entrySchema,
   positionSchema,
   snapshotSchema,
   type AppId,
   type AppLogCommand,
-} from '../../../protocol/app-schemas.ts';
-import { softExpirySchema } from '../../../protocol/objects/retention-record.ts';
-import { amount, hashSchema, natural, peerIdSchema } from '../../../protocol/schemas.ts';
+} from '../../../../protocol/app-schemas.ts';
+import { softExpirySchema } from '../../../../protocol/objects/retention-record.ts';
+import { amount, hashSchema, natural, peerIdSchema } from '../../../../protocol/schemas.ts';
 import type { LogQuota } from './log-quota.ts';
 import type { PersistentState } from './raft-types.ts';
 import type { UnstableState } from './raft.ts';

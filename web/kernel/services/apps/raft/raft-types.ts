@@ -1,6 +1,6 @@
 // The state and messages of raft.ts. The types are named as in the Raft paper; field names and tags
 // are fixed by the wire format.
-import type { PeerId } from '../../../lib/ids.ts';
+import type { PeerId } from '../../../../lib/ids.ts';
 
 /**
  * Identifies one log on one disk by the id of the peer that created it. It survives page loads, and

@@ -3,7 +3,7 @@
 // assigned twice, no acknowledged call is lost, and a call that began after a response comes after
 // it.
 import { expect, test } from 'vitest';
-import { peerId, type PeerId } from '../../../lib/ids.ts';
+import { peerId, type PeerId } from '../../../../lib/ids.ts';
 import { seededRandom } from '../../../testing/seeded-random.ts';
 import { VirtualClock } from '../../../testing/virtual-clock.ts';
 import type { PersistentState, RaftMessage, RaftSnapshot } from './raft-types.ts';

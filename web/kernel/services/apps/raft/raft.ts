@@ -2,8 +2,8 @@
 // learners, single-server changes and leadership transfer from Ongaro's thesis. Term, vote and
 // entries are on disk before a message depends on them; changes made during one write share the
 // next.
-import { assert } from '../../../lib/assert.ts';
-import type { Cancel, Clock, Random } from '../../../platform.ts';
+import { assert } from '../../../../lib/assert.ts';
+import type { Cancel, Clock, Random } from '../../../../platform/ports.ts';
 import { ElectionTimeout } from './election-timeout.ts';
 import { RaftLog } from './raft-log.ts';
 import {

@@ -1,13 +1,13 @@
 // Announces apps to the tracker, and finds the peers of other groups that know them.
-import type { PeerId } from '../../../lib/ids.ts';
-import type { AppId } from '../../../protocol/app-schemas.ts';
-import { appsContract } from '../../../protocol/contracts/apps.ts';
+import type { PeerId } from '../../../../lib/ids.ts';
+import type { AppId } from '../../../../protocol/app-schemas.ts';
+import { appsContract } from '../../../../protocol/contracts/apps.ts';
 import {
   trackerContract,
   sampledGroupsMax,
   type GroupContacts,
-} from '../../../protocol/contracts/tracker.ts';
-import type { Bus } from '../../../service.ts';
+} from '../../../../protocol/contracts/tracker.ts';
+import type { Bus } from '../../../../platform/service.ts';
 import { hasAppEnded, type RegisteredApp } from './registered-app.ts';
 
 export const contactsPerGroup = 2;

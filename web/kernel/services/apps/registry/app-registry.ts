@@ -1,14 +1,18 @@
 // The known apps and the primary of each, gossiped among the tabs of a group. Owners and keepers
 // also persist them, so that an app survives the closing of all tabs.
-import { evictOldest } from '../../../lib/collections/evict-oldest.ts';
-import type { PeerId } from '../../../lib/ids.ts';
-import { FaultError } from '../../../lib/outcome.ts';
-import { encodeWire } from '../../../lib/encoding/wire-codec.ts';
-import { hasAppExpired, type AppId } from '../../../protocol/app-schemas.ts';
-import { appsContract, appsMax, type AppAnnouncement } from '../../../protocol/contracts/apps.ts';
-import type { Member } from '../../../protocol/contracts/membership.ts';
-import type { Call, ServiceContext } from '../../../service.ts';
-import type { WriteOp } from '../../../platform.ts';
+import { evictOldest } from '../../../../lib/collections/evict-oldest.ts';
+import type { PeerId } from '../../../../lib/ids.ts';
+import { FaultError } from '../../../../lib/outcome.ts';
+import { encodeWire } from '../../../../lib/encoding/wire-codec.ts';
+import { hasAppExpired, type AppId } from '../../../../protocol/app-schemas.ts';
+import {
+  appsContract,
+  appsMax,
+  type AppAnnouncement,
+} from '../../../../protocol/contracts/apps.ts';
+import type { Member } from '../../../../protocol/contracts/membership.ts';
+import type { Call, ServiceContext } from '../../../../platform/service.ts';
+import type { WriteOp } from '../../../../platform/ports.ts';
 import { KeeperCertificates } from './keeper-certificates.ts';
 import {
   hasAppEnded,
@@ -23,7 +27,7 @@ import {
 } from './registered-app.ts';
 import { LegacyApps } from './legacy-apps.ts';
 import { AppLocator, contactsPerGroup } from './app-locator.ts';
-import { decodeStoredApp } from '../../../formats/stored-app.ts';
+import { decodeStoredApp } from '../../../../protocol/formats/stored-app.ts';
 
 export type AppsContext = ServiceContext<typeof appsContract>;
 

@@ -1,12 +1,12 @@
 // Decides whose reports about an app's members are trusted. Keepers are assumed honest, so proving
 // that a peer is or was a keeper is enough. The proof is a chain of signatures that starts with the
 // owner's, in which each keeper vouches for the one it recruited.
-import { evictOldest } from '../../../lib/collections/evict-oldest.ts';
-import { peerBelongsTo, type PeerId } from '../../../lib/ids.ts';
-import { FaultError, unwrap } from '../../../lib/outcome.ts';
-import { parse } from '../../../lib/encoding/fast-validate.ts';
-import { decodeWire, encodeWire } from '../../../lib/encoding/wire-codec.ts';
-import type { Signer } from '../../../platform.ts';
+import { evictOldest } from '../../../../lib/collections/evict-oldest.ts';
+import { peerBelongsTo, type PeerId } from '../../../../lib/ids.ts';
+import { FaultError, unwrap } from '../../../../lib/outcome.ts';
+import { parse } from '../../../../lib/encoding/fast-validate.ts';
+import { decodeWire, encodeWire } from '../../../../lib/encoding/wire-codec.ts';
+import type { Signer } from '../../../../platform/ports.ts';
 import {
   certificateLinksMax,
   certificateSchema,
@@ -14,9 +14,9 @@ import {
   keeperStatement,
   type AppId,
   type Certificate,
-} from '../../../protocol/app-schemas.ts';
-import { appsContract, appsMax } from '../../../protocol/contracts/apps.ts';
-import type { ServiceContext } from '../../../service.ts';
+} from '../../../../protocol/app-schemas.ts';
+import { appsContract, appsMax } from '../../../../protocol/contracts/apps.ts';
+import type { ServiceContext } from '../../../../platform/service.ts';
 import { isCertified, isAppMember, type RegisteredApp } from './registered-app.ts';
 
 const verifiedMax = 8 * appsMax;

@@ -1,8 +1,8 @@
 // Tracks apps that this store last saw under a release without on-disk logs. Only their snapshot
 // remains, so a restart may continue from it. For any other app, a missing log means that its
 // keepers are not back yet.
-import type { ServiceContext } from '../../../service.ts';
-import type { appsContract } from '../../../protocol/contracts/apps.ts';
+import type { ServiceContext } from '../../../../platform/service.ts';
+import type { appsContract } from '../../../../protocol/contracts/apps.ts';
 import { isAppMember, type RegisteredApp } from './registered-app.ts';
 
 const markOf = ({ id, signed, standing }: RegisteredApp) =>

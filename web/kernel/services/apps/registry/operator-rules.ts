@@ -1,8 +1,8 @@
 // Applies the operator's deny list and restrictions to apps. Each method returns a message, or
 // undefined if the rule does not apply.
-import type { DeniedState } from '../../../protocol/contracts/abuse.ts';
-import { Denied, nothingDenied } from '../../../protocol/operator/deny-list.ts';
-import { noRestrictions, Restrictions } from '../../../protocol/operator/restrictions.ts';
+import type { DeniedState } from '../../../../protocol/contracts/abuse.ts';
+import { Denied, nothingDenied } from '../../../../protocol/operator/deny-list.ts';
+import { noRestrictions, Restrictions } from '../../../../protocol/operator/restrictions.ts';
 import type { RegisteredApp } from './registered-app.ts';
 
 export class OperatorRules {

@@ -1,11 +1,11 @@
 // An app as the registry knows it (its signed manifest, history and last reported status), and
 // functions to sign and verify one.
-import { hexOf } from '../../../lib/bytes/bytes.ts';
-import type { ObjectId, PeerId } from '../../../lib/ids.ts';
-import { FaultError } from '../../../lib/outcome.ts';
-import { parse } from '../../../lib/encoding/fast-validate.ts';
-import { decodeWire } from '../../../lib/encoding/wire-codec.ts';
-import type { Platform } from '../../../platform.ts';
+import { hexOf } from '../../../../lib/bytes/bytes.ts';
+import type { ObjectId, PeerId } from '../../../../lib/ids.ts';
+import { FaultError } from '../../../../lib/outcome.ts';
+import { parse } from '../../../../lib/encoding/fast-validate.ts';
+import { decodeWire } from '../../../../lib/encoding/wire-codec.ts';
+import type { Platform } from '../../../../platform/ports.ts';
 import {
   appManifestSchema,
   appStatement,
@@ -17,8 +17,11 @@ import {
   type History,
   type Revision,
   type SignedApp,
-} from '../../../protocol/app-schemas.ts';
-import { type ReplicaSetStatus, type AppAnnouncement } from '../../../protocol/contracts/apps.ts';
+} from '../../../../protocol/app-schemas.ts';
+import {
+  type ReplicaSetStatus,
+  type AppAnnouncement,
+} from '../../../../protocol/contracts/apps.ts';
 
 export interface RegisteredApp {
   readonly id: AppId;

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import type { AppManifest } from '../../../protocol/app-schemas.ts';
+import type { AppManifest } from '../../../../protocol/app-schemas.ts';
 import { someIdentity } from '../../../testing/fake-jobs.ts';
 import { callerRefusal } from './access-control.ts';
 

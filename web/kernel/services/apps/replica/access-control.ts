@@ -1,6 +1,6 @@
 // Decides who may call an app.
-import type { IdentityId } from '../../../lib/ids.ts';
-import type { AppManifest } from '../../../protocol/app-schemas.ts';
+import type { IdentityId } from '../../../../lib/ids.ts';
+import type { AppManifest } from '../../../../protocol/app-schemas.ts';
 
 /**
  * Why `identity` may not call, or undefined if it may. `credential` is the key of a pass whose

@@ -1,9 +1,9 @@
 // Sums the usage of an app's calls. The primary writes its measurements into the log, so every
 // member computes the same lines and a failover loses none.
-import type { IdentityId } from '../../../lib/ids.ts';
-import { addUsed, monthOf } from '../../../lib/usage/resource-usage.ts';
-import type { AppLogCommand } from '../../../protocol/app-schemas.ts';
-import { usageLinesMax, type UsageLine } from '../../../protocol/usage-schemas.ts';
+import type { IdentityId } from '../../../../lib/ids.ts';
+import { addUsed, monthOf } from '../../../../protocol/usage/resource-usage.ts';
+import type { AppLogCommand } from '../../../../protocol/app-schemas.ts';
+import { usageLinesMax, type UsageLine } from '../../../../protocol/usage-schemas.ts';
 
 /** Callers count as concurrent users if they call within this time. */
 const activeWindowMs = 10_000;

@@ -5,18 +5,18 @@
 //
 // So a call that crashes the sandbox or corrupts the state is never applied from the log. When
 // leadership changes, the old primary discards its instance, and with it any uncommitted effects.
-import { equalBytes, hexOf } from '../../../lib/bytes/bytes.ts';
-import type { IdentityId, ObjectId, PeerId } from '../../../lib/ids.ts';
-import { FaultError } from '../../../lib/outcome.ts';
-import { totalLength } from '../../../lib/bytes/buffer-list.ts';
+import { equalBytes, hexOf } from '../../../../lib/bytes/bytes.ts';
+import type { IdentityId, ObjectId, PeerId } from '../../../../lib/ids.ts';
+import { FaultError } from '../../../../lib/outcome.ts';
+import { totalLength } from '../../../../lib/bytes/buffer-list.ts';
 import type {
   Calls,
   CallsCommand,
   ClockAndSeed,
   Revision,
   AppLogCommand,
-} from '../../../protocol/app-schemas.ts';
-import type { UsageLine } from '../../../protocol/usage-schemas.ts';
+} from '../../../../protocol/app-schemas.ts';
+import type { UsageLine } from '../../../../protocol/usage-schemas.ts';
 import { callerRefusal } from './access-control.ts';
 import {
   captureState,

@@ -1,10 +1,10 @@
 // Detects diverged replicas. When the leader takes a snapshot, the followers hash their state at
 // the same entry. One that differs is reset to the snapshot, because callers have already seen the
 // leader's state.
-import type { PeerId } from '../../../lib/ids.ts';
-import { callMsMax, type AppId } from '../../../protocol/app-schemas.ts';
-import { appsContract } from '../../../protocol/contracts/apps.ts';
-import type { Bus } from '../../../service.ts';
+import type { PeerId } from '../../../../lib/ids.ts';
+import { callMsMax, type AppId } from '../../../../protocol/app-schemas.ts';
+import { appsContract } from '../../../../protocol/contracts/apps.ts';
+import type { Bus } from '../../../../platform/service.ts';
 
 const divergedMessage =
   'The replicas of this app reached different states and were reset to match the primary. The app is not deterministic: its code may depend on timers or elapsed time.';

@@ -4,8 +4,8 @@
 // refill a lost variable before it is read, so the calls are also tried in reverse order.
 // `VariableMonitor` complements this: it names a changed variable, but cannot tell data from a cache
 // or check an app's custom `save`.
-import type { ObjectId } from '../../../lib/ids.ts';
-import type { CallsCommand, AppLogCommand, Variables } from '../../../protocol/app-schemas.ts';
+import type { ObjectId } from '../../../../lib/ids.ts';
+import type { CallsCommand, AppLogCommand, Variables } from '../../../../protocol/app-schemas.ts';
 import type { AppInstance } from '../instance/app-instance.ts';
 import type { SavedApp } from '../instance/saved-app.ts';
 import type { RegisteredApp } from '../registry/registered-app.ts';

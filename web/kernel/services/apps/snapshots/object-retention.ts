@@ -1,9 +1,9 @@
 // Stores complete copies of what a member needs to wake an app: its code, programs and snapshot.
 // The group's erasure-coded slices are not enough, because a majority of the members may return
 // long before their holders.
-import type { ObjectId } from '../../../lib/ids.ts';
-import type { Platform } from '../../../platform.ts';
-import type { AppManifest } from '../../../protocol/app-schemas.ts';
+import type { ObjectId } from '../../../../lib/ids.ts';
+import type { Platform } from '../../../../platform/ports.ts';
+import type { AppManifest } from '../../../../protocol/app-schemas.ts';
 import type { AppObjects } from '../instance/app-object-store.ts';
 
 const retryMs = 10_000;

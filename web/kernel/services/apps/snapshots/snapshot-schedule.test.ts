@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import type { AppLogCommand } from '../../../protocol/app-schemas.ts';
+import type { AppLogCommand } from '../../../../protocol/app-schemas.ts';
 import { VirtualClock } from '../../../testing/virtual-clock.ts';
 import { SnapshotSchedule } from './snapshot-schedule.ts';
 

@@ -1,7 +1,7 @@
 // Decides when the primary takes a snapshot. A snapshot compacts the log, but calls wait while the
 // state is copied.
-import type { Clock } from '../../../platform.ts';
-import { saveFailureMessage, type AppLogCommand } from '../../../protocol/app-schemas.ts';
+import type { Clock } from '../../../../platform/ports.ts';
+import { saveFailureMessage, type AppLogCommand } from '../../../../protocol/app-schemas.ts';
 
 const snapshotAfterMs = 30_000;
 const snapshotAfterBytes = 4 * 1024 * 1024;

@@ -1,7 +1,7 @@
 // Stores and verifies the leader's snapshots. A large state is a separate object, so that the next
 // snapshot can refer to it if it has not changed.
-import { hexOf } from '../../../lib/bytes/bytes.ts';
-import type { ObjectId } from '../../../lib/ids.ts';
+import { hexOf } from '../../../../lib/bytes/bytes.ts';
+import type { ObjectId } from '../../../../lib/ids.ts';
 import type { AppInstanceDeps } from '../instance/app-instance.ts';
 import type { SavedApp } from '../instance/saved-app.ts';
 import type { RegisteredApp } from '../registry/registered-app.ts';

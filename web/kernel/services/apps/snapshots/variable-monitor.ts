@@ -1,7 +1,7 @@
 // Warns the owner when a JavaScript app's calls change variables outside `state`, soon after the
 // first change.
-import type { Clock } from '../../../platform.ts';
-import type { AppManifest, Variables } from '../../../protocol/app-schemas.ts';
+import type { Clock } from '../../../../platform/ports.ts';
+import type { AppManifest, Variables } from '../../../../protocol/app-schemas.ts';
 import type { AppInstance } from '../instance/app-instance.ts';
 
 const intervalMsMin = 1_000;

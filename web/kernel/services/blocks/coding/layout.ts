@@ -1,7 +1,7 @@
 // Chooses an object's erasure coding (k of n), and locates the hashes of its slices.
-import { hexOf } from '../../../lib/bytes/bytes.ts';
-import { smallBytesMax, tinyBytesMax } from '../../../limits.ts';
-import type { ObjectManifest, Recoding } from '../../../protocol/objects/object-manifest.ts';
+import { hexOf } from '../../../../lib/bytes/bytes.ts';
+import { smallBytesMax, tinyBytesMax } from '../../../../protocol/limits.ts';
+import type { ObjectManifest, Recoding } from '../../../../protocol/objects/object-manifest.ts';
 import { kFor, nMaxOf, smallCopiesFor } from './redundancy-policy.ts';
 
 /** Any k of n slices restore a segment. */

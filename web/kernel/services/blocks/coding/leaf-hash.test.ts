@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { leafBytes } from '../../../limits.ts';
+import { leafBytes } from '../../../../protocol/limits.ts';
 import { seededRandom } from '../../../testing/seeded-random.ts';
 import { testDigest } from '../../../testing/test-crypto.ts';
 import { leafHash } from './leaf-hash.ts';

@@ -1,9 +1,9 @@
 // The content hash of segments and slices. It has leaves of 256 KiB, which the browser can hash in
 // parallel.
-import { concatBytes, hexOf } from '../../../lib/bytes/bytes.ts';
-import { totalLength, fixedChunksOf, type BufferList } from '../../../lib/bytes/buffer-list.ts';
-import { leafBytes } from '../../../limits.ts';
-import type { Digest } from '../../../platform.ts';
+import { concatBytes, hexOf } from '../../../../lib/bytes/bytes.ts';
+import { totalLength, fixedChunksOf, type BufferList } from '../../../../lib/bytes/buffer-list.ts';
+import { leafBytes } from '../../../../protocol/limits.ts';
+import type { Digest } from '../../../../platform/ports.ts';
 
 /** 'lull leaves 1' in UTF-8. It separates root hashes from leaf hashes. */
 const rootTag = Uint8Array.of(108, 117, 108, 108, 32, 108, 101, 97, 118, 101, 115, 32, 49);

@@ -1,16 +1,16 @@
 // Encodes, parses and verifies manifests and re-codings. An object's id is the SHA-256 of its
 // encoded manifest, so those bytes are stored and forwarded unchanged.
-import { hexOf } from '../../../lib/bytes/bytes.ts';
-import { objectId, type ObjectId } from '../../../lib/ids.ts';
-import { parse } from '../../../lib/encoding/fast-validate.ts';
-import { decodeWire, encodeWire } from '../../../lib/encoding/wire-codec.ts';
-import type { Digest, Platform } from '../../../platform.ts';
+import { hexOf } from '../../../../lib/bytes/bytes.ts';
+import { objectId, type ObjectId } from '../../../../lib/ids.ts';
+import { parse } from '../../../../lib/encoding/fast-validate.ts';
+import { decodeWire, encodeWire } from '../../../../lib/encoding/wire-codec.ts';
+import type { Digest, Platform } from '../../../../platform/ports.ts';
 import {
   objectManifestSchema,
   recodingSchema,
   type ObjectManifest,
   type Recoding,
-} from '../../../protocol/objects/object-manifest.ts';
+} from '../../../../protocol/objects/object-manifest.ts';
 import type { SignedRecoding } from '../holdings/slot-types.ts';
 
 /** 4 096 segments with the hashes of 16 slices each are 2.4 MiB. */

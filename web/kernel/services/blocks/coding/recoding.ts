@@ -1,10 +1,10 @@
 // Creates and verifies re-codings. A re-coding is a signed list of an object's slice hashes under
 // another k. It is verified before anything is dropped because of it.
-import { bytesOfHex, concatBytes, hexOf } from '../../../lib/bytes/bytes.ts';
-import type { IdentityId, ObjectId } from '../../../lib/ids.ts';
-import { encodeWire } from '../../../lib/encoding/wire-codec.ts';
-import type { Platform } from '../../../platform.ts';
-import type { ObjectManifest, Recoding } from '../../../protocol/objects/object-manifest.ts';
+import { bytesOfHex, concatBytes, hexOf } from '../../../../lib/bytes/bytes.ts';
+import type { IdentityId, ObjectId } from '../../../../lib/ids.ts';
+import { encodeWire } from '../../../../lib/encoding/wire-codec.ts';
+import type { Platform } from '../../../../platform/ports.ts';
+import type { ObjectManifest, Recoding } from '../../../../protocol/objects/object-manifest.ts';
 import { leafHash } from './leaf-hash.ts';
 import { recodingMessage } from './manifest-codec.ts';
 import { nMaxOf } from './redundancy-policy.ts';

@@ -1,5 +1,5 @@
 // The redundancy policy: k, n and the number of copies, by how many identities store data.
-import { copiesMax } from '../../../limits.ts';
+import { copiesMax } from '../../../../protocol/limits.ts';
 
 /** Each coding applies from this number of identities. */
 const steps = [

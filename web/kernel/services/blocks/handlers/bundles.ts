@@ -1,9 +1,9 @@
 // Handlers that create and open bundles, and drop the loose results that a bundle replaces.
-import type { ObjectId } from '../../../lib/ids.ts';
-import { ignoreFault } from '../../../lib/outcome.ts';
-import { bundleHeaderBytesMax } from '../../../limits.ts';
-import { shardBundleType } from '../../../protocol/objects/shard-bundle.ts';
-import { WithBuffers } from '../../../service.ts';
+import type { ObjectId } from '../../../../lib/ids.ts';
+import { ignoreFault } from '../../../../lib/outcome.ts';
+import { bundleHeaderBytesMax } from '../../../../protocol/limits.ts';
+import { shardBundleType } from '../../../../protocol/objects/shard-bundle.ts';
+import { WithBuffers } from '../../../../platform/service.ts';
 import { bufferOf } from '../store/admission.ts';
 import { packBundle } from '../write/bundle-writer.ts';
 import { objectHealthOf } from '../holdings/object-health.ts';

@@ -1,9 +1,13 @@
 // Handlers that fill and query this tab's store: slices, manifests, re-codings and holdings for
 // other members, full copies, and reserved space.
-import { ignoreFault, FaultError } from '../../../lib/outcome.ts';
-import { joinBuffers, splitBuffers } from '../../../lib/bytes/buffer-list.ts';
-import { buffersPerMessageMax, dataChunkBytes, segmentBytesMax } from '../../../limits.ts';
-import { WithBuffers } from '../../../service.ts';
+import { ignoreFault, FaultError } from '../../../../lib/outcome.ts';
+import { joinBuffers, splitBuffers } from '../../../../lib/bytes/buffer-list.ts';
+import {
+  buffersPerMessageMax,
+  dataChunkBytes,
+  segmentBytesMax,
+} from '../../../../protocol/limits.ts';
+import { WithBuffers } from '../../../../platform/service.ts';
 import { bufferOf } from '../store/admission.ts';
 import { tinySegmentOf } from '../coding/layout.ts';
 import { parseManifest, verifyRecoding } from '../coding/manifest-codec.ts';

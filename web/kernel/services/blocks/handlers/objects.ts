@@ -1,11 +1,11 @@
 // Handlers that store, read, list and drop objects for this tab.
-import { concatBytes } from '../../../lib/bytes/bytes.ts';
-import { rendezvousRank } from '../../../lib/distributed/rendezvous-hashing.ts';
-import type { ObjectId } from '../../../lib/ids.ts';
-import { unwrap } from '../../../lib/outcome.ts';
-import { segmentBytesMax, smallBytesMax, tinyBytesMax } from '../../../limits.ts';
-import { shardBundleType } from '../../../protocol/objects/shard-bundle.ts';
-import { WithBuffers } from '../../../service.ts';
+import { concatBytes } from '../../../../lib/bytes/bytes.ts';
+import { rendezvousRank } from '../../../../lib/distributed/rendezvous-hashing.ts';
+import type { ObjectId } from '../../../../lib/ids.ts';
+import { unwrap } from '../../../../lib/outcome.ts';
+import { segmentBytesMax, smallBytesMax, tinyBytesMax } from '../../../../protocol/limits.ts';
+import { shardBundleType } from '../../../../protocol/objects/shard-bundle.ts';
+import { WithBuffers } from '../../../../platform/service.ts';
 import { bufferOf } from '../store/admission.ts';
 import { leafHash } from '../coding/leaf-hash.ts';
 import { combineGroupHealth, objectHealthOf } from '../holdings/object-health.ts';

@@ -1,10 +1,10 @@
 // Handlers that read objects on behalf of other peers: for other groups, and as a node of a swarm
 // tree.
-import { splitBuffers } from '../../../lib/bytes/buffer-list.ts';
-import type { ObjectId } from '../../../lib/ids.ts';
-import { FaultError } from '../../../lib/outcome.ts';
-import { buffersPerMessageMax, dataChunkBytes } from '../../../limits.ts';
-import { WithBuffers } from '../../../service.ts';
+import { splitBuffers } from '../../../../lib/bytes/buffer-list.ts';
+import type { ObjectId } from '../../../../lib/ids.ts';
+import { FaultError } from '../../../../lib/outcome.ts';
+import { buffersPerMessageMax, dataChunkBytes } from '../../../../protocol/limits.ts';
+import { WithBuffers } from '../../../../platform/service.ts';
 import type { BlocksComponents, BlocksHandlers } from '../create-components.ts';
 
 export function createRemoteReadHandlers(

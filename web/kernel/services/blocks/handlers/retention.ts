@@ -1,8 +1,8 @@
 // Handlers that issue, exchange and apply retention records, and tell what an identity's data
 // occupies.
-import { retentionRecordsPerMessageMax } from '../../../protocol/contracts/blocks-retention.ts';
-import { jobKey, retentionKey } from '../../../protocol/objects/retention-record.ts';
-import { isReleased } from '../../../protocol/objects/retention.ts';
+import { retentionRecordsPerMessageMax } from '../../../../protocol/contracts/blocks-retention.ts';
+import { jobKey, retentionKey } from '../../../../protocol/objects/retention-record.ts';
+import { isReleased } from '../../../../protocol/objects/retention.ts';
 import type { BlocksComponents, BlocksHandlers } from '../create-components.ts';
 
 const holdsCheckedMax = 16;

@@ -1,13 +1,13 @@
 // Handlers for staged objects: those of their author, and those of a member that distributes their
 // segments.
-import { waitAtMost } from '../../../lib/async/wait-at-most.ts';
-import { joinBuffers } from '../../../lib/bytes/buffer-list.ts';
-import type { ObjectId, PeerId } from '../../../lib/ids.ts';
-import { FaultError, ignoreFault } from '../../../lib/outcome.ts';
-import { segmentBytesMax } from '../../../limits.ts';
-import { storesForOthers } from '../../../protocol/contracts/membership.ts';
-import { Semaphore } from '../../../runtime/semaphore.ts';
-import type { Call } from '../../../service.ts';
+import { waitAtMost } from '../../../../lib/async/wait-at-most.ts';
+import { joinBuffers } from '../../../../lib/bytes/buffer-list.ts';
+import type { ObjectId, PeerId } from '../../../../lib/ids.ts';
+import { FaultError, ignoreFault } from '../../../../lib/outcome.ts';
+import { segmentBytesMax } from '../../../../protocol/limits.ts';
+import { storesForOthers } from '../../../../protocol/contracts/membership.ts';
+import { Semaphore } from '../../../../platform/runtime/semaphore.ts';
+import type { Call } from '../../../../platform/service.ts';
 import { hashAt, slicesOf } from '../coding/recoding.ts';
 import type { BlocksComponents, BlocksHandlers } from '../create-components.ts';
 import { bufferOf } from '../store/admission.ts';

@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { identityId, makePeerId, objectId, storeId } from '../../../lib/ids.ts';
-import { hexOf } from '../../../lib/bytes/bytes.ts';
+import { identityId, makePeerId, objectId, storeId } from '../../../../lib/ids.ts';
+import { hexOf } from '../../../../lib/bytes/bytes.ts';
 import { seededRandom } from '../../../testing/seeded-random.ts';
 import { HoldingsIndex, type StoreLeader } from './holdings-index.ts';
 import {

@@ -1,7 +1,7 @@
 // An index of the slots that members' stores have announced. Pure. Its size is bounded whatever is
 // announced: each identity has a reserved share and a maximum.
-import { evictOldest } from '../../../lib/collections/evict-oldest.ts';
-import type { IdentityId, ObjectId, PeerId, StoreId } from '../../../lib/ids.ts';
+import { evictOldest } from '../../../../lib/collections/evict-oldest.ts';
+import type { IdentityId, ObjectId, PeerId, StoreId } from '../../../../lib/ids.ts';
 import { bucketCount, SlotSet, slotOf } from './slot-set.ts';
 import type { Slot } from './slot-types.ts';
 

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { hexOf } from '../../../lib/bytes/bytes.ts';
+import { hexOf } from '../../../../lib/bytes/bytes.ts';
 import {
   identityId,
   makePeerId,
@@ -7,13 +7,13 @@ import {
   storeId,
   type ObjectId,
   type StoreId,
-} from '../../../lib/ids.ts';
-import { failure, success } from '../../../lib/outcome.ts';
-import { holdingsCheckEveryMs } from '../../../limits.ts';
-import type { Platform } from '../../../platform.ts';
-import type { Member } from '../../../protocol/contracts/membership.ts';
-import { Scope } from '../../../runtime/scope.ts';
-import type { Bus, Self } from '../../../service.ts';
+} from '../../../../lib/ids.ts';
+import { failure, success } from '../../../../lib/outcome.ts';
+import { holdingsCheckEveryMs } from '../../../../protocol/limits.ts';
+import type { Platform } from '../../../../platform/ports.ts';
+import type { Member } from '../../../../protocol/contracts/membership.ts';
+import { Scope } from '../../../../platform/runtime/scope.ts';
+import type { Bus, Self } from '../../../../platform/service.ts';
 import { seededRandom } from '../../../testing/seeded-random.ts';
 import { VirtualClock } from '../../../testing/virtual-clock.ts';
 import {

@@ -2,21 +2,21 @@
 // then incremental updates. Every update carries a digest, so a lost one is detected and fetched.
 // Readers therefore know the holders without a lookup, and a returning store is credited with the
 // slices that it still has. A tab that holds and reads nothing skips the full exchange.
-import { backoffMs } from '../../../lib/async/backoff.ts';
-import { waitAtMost } from '../../../lib/async/wait-at-most.ts';
-import type { ObjectId, PeerId, StoreId } from '../../../lib/ids.ts';
+import { backoffMs } from '../../../../lib/async/backoff.ts';
+import { waitAtMost } from '../../../../lib/async/wait-at-most.ts';
+import type { ObjectId, PeerId, StoreId } from '../../../../lib/ids.ts';
 import {
   holdingsAllMax,
   holdingsCheckEveryMs,
   holdingsPerIdentityMax,
   holdingsPerIdentityShare,
-} from '../../../limits.ts';
-import type { Platform } from '../../../platform.ts';
-import { blocksContract, holdingsPerMessageMax } from '../../../protocol/contracts/blocks.ts';
-import type { Member } from '../../../protocol/contracts/membership.ts';
-import type { ReplyOf, RequestOf } from '../../../protocol/contract.ts';
-import { Timer } from '../../../runtime/timer.ts';
-import type { ScopedBus } from '../../../service.ts';
+} from '../../../../protocol/limits.ts';
+import type { Platform } from '../../../../platform/ports.ts';
+import { blocksContract, holdingsPerMessageMax } from '../../../../protocol/contracts/blocks.ts';
+import type { Member } from '../../../../protocol/contracts/membership.ts';
+import type { ReplyOf, RequestOf } from '../../../../protocol/contract.ts';
+import { Timer } from '../../../../platform/runtime/timer.ts';
+import type { ScopedBus } from '../../../../platform/service.ts';
 import { HoldingsIndex, type HoldingsChange, type StoreLeader } from './holdings-index.ts';
 import { hasStore } from '../placement-order.ts';
 import {

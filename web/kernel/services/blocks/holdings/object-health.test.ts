@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { identityId, makePeerId, storeId } from '../../../lib/ids.ts';
+import { identityId, makePeerId, storeId } from '../../../../lib/ids.ts';
 import { objectHealthOf, distinctHoldersOf, lossEstimate } from './object-health.ts';
 import type { Holding } from './slot-types.ts';
 

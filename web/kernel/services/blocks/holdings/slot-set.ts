@@ -1,9 +1,9 @@
 // The slots of one store, in 256 buckets by the first byte of the object id, each with a digest.
 // Two peers compare digests to find their differences without listing everything.
-import { bytesOfHex, hexOf } from '../../../lib/bytes/bytes.ts';
-import { objectId, type ObjectId } from '../../../lib/ids.ts';
-import { slicesPerSegmentMax } from '../../../limits.ts';
-import { holdingBytes } from '../../../protocol/contracts/blocks.ts';
+import { bytesOfHex, hexOf } from '../../../../lib/bytes/bytes.ts';
+import { objectId, type ObjectId } from '../../../../lib/ids.ts';
+import { slicesPerSegmentMax } from '../../../../protocol/limits.ts';
+import { holdingBytes } from '../../../../protocol/contracts/blocks.ts';
 import type { Slot } from './slot-types.ts';
 
 export const bucketCount = 256;

@@ -1,9 +1,12 @@
 // Slots and holdings: the types that describe which store has which slices.
-import type { IdentityId, ObjectId, PeerId, StoreId } from '../../../lib/ids.ts';
-import type { Urgency } from '../../../protocol/contracts/blocks.ts';
-import type { Member } from '../../../protocol/contracts/membership.ts';
-import type { Recoding, signedRecodingSchema } from '../../../protocol/objects/object-manifest.ts';
-import type { JobTag } from '../../../protocol/objects/retention-record.ts';
+import type { IdentityId, ObjectId, PeerId, StoreId } from '../../../../lib/ids.ts';
+import type { Urgency } from '../../../../protocol/contracts/blocks.ts';
+import type { Member } from '../../../../protocol/contracts/membership.ts';
+import type {
+  Recoding,
+  signedRecodingSchema,
+} from '../../../../protocol/objects/object-manifest.ts';
+import type { JobTag } from '../../../../protocol/objects/retention-record.ts';
 import type * as v from 'valibot';
 
 /**

@@ -1,11 +1,11 @@
 // An LRU cache of open bundles. Objects inlined in them are read through their bundle, all others
 // directly.
-import type { ObjectId } from '../../../lib/ids.ts';
-import { ignoreFault, FaultError } from '../../../lib/outcome.ts';
-import { joinBuffers, type BufferList } from '../../../lib/bytes/buffer-list.ts';
-import { singleFlight } from '../../../lib/async/single-flight.ts';
-import { bundleObjectsMax } from '../../../limits.ts';
-import type { Platform } from '../../../platform.ts';
+import type { ObjectId } from '../../../../lib/ids.ts';
+import { ignoreFault, FaultError } from '../../../../lib/outcome.ts';
+import { joinBuffers, type BufferList } from '../../../../lib/bytes/buffer-list.ts';
+import { singleFlight } from '../../../../lib/async/single-flight.ts';
+import { bundleObjectsMax } from '../../../../protocol/limits.ts';
+import type { Platform } from '../../../../platform/ports.ts';
 import { ShardBundleReader } from './bundle-reader.ts';
 import { ByteCache } from '../store/byte-cache.ts';
 import type { ObjectReader } from './object-reader.ts';

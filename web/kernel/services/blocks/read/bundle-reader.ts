@@ -1,19 +1,19 @@
 // Reads one bundle (shard-bundle.ts). It is untrusted, so every length is checked, and
 // every member is verified against its id.
-import { concatBytes, hexOf } from '../../../lib/bytes/bytes.ts';
-import { objectId, type ObjectId } from '../../../lib/ids.ts';
-import { FaultError } from '../../../lib/outcome.ts';
-import { parse } from '../../../lib/encoding/fast-validate.ts';
-import { totalLength } from '../../../lib/bytes/buffer-list.ts';
-import { decodeWire } from '../../../lib/encoding/wire-codec.ts';
-import { bundleObjectsMax } from '../../../limits.ts';
-import type { Digest } from '../../../platform.ts';
+import { concatBytes, hexOf } from '../../../../lib/bytes/bytes.ts';
+import { objectId, type ObjectId } from '../../../../lib/ids.ts';
+import { FaultError } from '../../../../lib/outcome.ts';
+import { parse } from '../../../../lib/encoding/fast-validate.ts';
+import { totalLength } from '../../../../lib/bytes/buffer-list.ts';
+import { decodeWire } from '../../../../lib/encoding/wire-codec.ts';
+import { bundleObjectsMax } from '../../../../protocol/limits.ts';
+import type { Digest } from '../../../../platform/ports.ts';
 import {
   bundleIndexBytesMax,
   bundleIndexSchema,
   bundleTrailerBytes,
   shardBundleType,
-} from '../../../protocol/objects/shard-bundle.ts';
+} from '../../../../protocol/objects/shard-bundle.ts';
 import { isSmall } from '../coding/layout.ts';
 import type { ObjectReader } from './object-reader.ts';
 import { leafHash } from '../coding/leaf-hash.ts';

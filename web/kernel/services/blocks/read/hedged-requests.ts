@@ -1,6 +1,6 @@
 // Hedged requests: tries candidates in order, and starts another attempt when one is slow.
-import type { Clock } from '../../../platform.ts';
-import { Timer } from '../../../runtime/timer.ts';
+import type { Clock } from '../../../../platform/ports.ts';
+import { Timer } from '../../../../platform/runtime/timer.ts';
 
 /**
  * Whether another attempt could help, after those in `running` have not delivered for `waitedMs`.

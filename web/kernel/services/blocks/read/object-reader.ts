@@ -1,27 +1,27 @@
 // Reads objects: from memory, from the local store, from any k announced slices, and finally by
 // querying all members and other groups. Every slice and every decoded segment is verified. A peer
 // that sends wrong bytes is reported as a forger and tried last from then on.
-import { evictOldest } from '../../../lib/collections/evict-oldest.ts';
-import type { IdentityId, ObjectId, PeerId } from '../../../lib/ids.ts';
-import { FaultError } from '../../../lib/outcome.ts';
-import { trafficRefusals } from '../../../lib/traffic-allowance.ts';
-import { sliceBytes } from '../../../lib/erasure/split-join-slices.ts';
+import { evictOldest } from '../../../../lib/collections/evict-oldest.ts';
+import type { IdentityId, ObjectId, PeerId } from '../../../../lib/ids.ts';
+import { FaultError } from '../../../../lib/outcome.ts';
+import { trafficRefusals } from '../../../../lib/traffic-allowance.ts';
+import { sliceBytes } from '../../../../lib/erasure/split-join-slices.ts';
 import {
   prefixOf,
   joinBuffers,
   totalLength,
   type BufferList,
-} from '../../../lib/bytes/buffer-list.ts';
-import { isResultType } from '../../../formats/result-metadata.ts';
-import { rankByRendezvous } from '../../../lib/distributed/rendezvous-hashing.ts';
-import { singleFlight } from '../../../lib/async/single-flight.ts';
-import { slowTransferMsMax } from '../../../limits.ts';
-import { isLocalState } from '../../../protocol/checkpoints/checkpoint.ts';
-import { blocksContract } from '../../../protocol/contracts/blocks.ts';
-import type { Member } from '../../../protocol/contracts/membership.ts';
-import type { ObjectManifest } from '../../../protocol/objects/object-manifest.ts';
-import type { Platform } from '../../../platform.ts';
-import type { Bus } from '../../../service.ts';
+} from '../../../../lib/bytes/buffer-list.ts';
+import { isResultType } from '../../../../protocol/formats/result-metadata.ts';
+import { rankByRendezvous } from '../../../../lib/distributed/rendezvous-hashing.ts';
+import { singleFlight } from '../../../../lib/async/single-flight.ts';
+import { slowTransferMsMax } from '../../../../protocol/limits.ts';
+import { isLocalState } from '../../../../protocol/checkpoints/checkpoint.ts';
+import { blocksContract } from '../../../../protocol/contracts/blocks.ts';
+import type { Member } from '../../../../protocol/contracts/membership.ts';
+import type { ObjectManifest } from '../../../../protocol/objects/object-manifest.ts';
+import type { Platform } from '../../../../platform/ports.ts';
+import type { Bus } from '../../../../platform/service.ts';
 import type { RemoteGroupReader } from './remote-group-reader.ts';
 import { objectHealthOf } from '../holdings/object-health.ts';
 import { ByteCache } from '../store/byte-cache.ts';

@@ -1,14 +1,14 @@
 // Reads objects that this group does not hold from members of other groups, each of which reads
 // within its own group. Responses are verified against the requested hash, so the sender need not
 // be trusted.
-import type { ObjectId, PeerId } from '../../../lib/ids.ts';
-import { Semaphore } from '../../../runtime/semaphore.ts';
-import { foreignLinkIdleMs, relayFirstBytesMax } from '../../../limits.ts';
-import type { Platform } from '../../../platform.ts';
-import { blocksContract } from '../../../protocol/contracts/blocks.ts';
-import type { GroupContacts } from '../../../protocol/contracts/tracker.ts';
-import type { ObjectManifest } from '../../../protocol/objects/object-manifest.ts';
-import type { Bus } from '../../../service.ts';
+import type { ObjectId, PeerId } from '../../../../lib/ids.ts';
+import { Semaphore } from '../../../../platform/runtime/semaphore.ts';
+import { foreignLinkIdleMs, relayFirstBytesMax } from '../../../../protocol/limits.ts';
+import type { Platform } from '../../../../platform/ports.ts';
+import { blocksContract } from '../../../../protocol/contracts/blocks.ts';
+import type { GroupContacts } from '../../../../protocol/contracts/tracker.ts';
+import type { ObjectManifest } from '../../../../protocol/objects/object-manifest.ts';
+import type { Bus } from '../../../../platform/service.ts';
 import { isStaged } from '../coding/layout.ts';
 import { leafHash } from '../coding/leaf-hash.ts';
 import type { ObjectLocator } from '../tracker/object-locator.ts';

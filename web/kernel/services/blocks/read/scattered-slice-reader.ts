@@ -1,12 +1,12 @@
 // The last resort of a read: an object's holders have ended up in different groups, none of which
 // has k slices. The slices are then collected from the tabs that announce the object.
-import { sliceBytes } from '../../../lib/erasure/split-join-slices.ts';
-import type { ObjectId, PeerId } from '../../../lib/ids.ts';
-import { totalLength, type BufferList } from '../../../lib/bytes/buffer-list.ts';
-import type { Platform } from '../../../platform.ts';
-import { blocksContract } from '../../../protocol/contracts/blocks.ts';
-import type { ObjectManifest } from '../../../protocol/objects/object-manifest.ts';
-import type { Bus } from '../../../service.ts';
+import { sliceBytes } from '../../../../lib/erasure/split-join-slices.ts';
+import type { ObjectId, PeerId } from '../../../../lib/ids.ts';
+import { totalLength, type BufferList } from '../../../../lib/bytes/buffer-list.ts';
+import type { Platform } from '../../../../platform/ports.ts';
+import { blocksContract } from '../../../../protocol/contracts/blocks.ts';
+import type { ObjectManifest } from '../../../../protocol/objects/object-manifest.ts';
+import type { Bus } from '../../../../platform/service.ts';
 import { indexesOf, isSmall, layoutOf, type SliceLayout } from '../coding/layout.ts';
 import { leafHash } from '../coding/leaf-hash.ts';
 import type { ObjectLocator } from '../tracker/object-locator.ts';

@@ -1,19 +1,19 @@
 // Spreads what every donor of a job reads: code and shared files. In each group one member, the
 // importer, fetches a segment for all. A tab sends a segment to two members and to two other
 // groups, and refers later requests to those, so each segment travels down a binary tree.
-import { evictOldest } from '../../../lib/collections/evict-oldest.ts';
-import type { GroupId, ObjectId, PeerId } from '../../../lib/ids.ts';
-import { ignoreFault, FaultError, type Outcome } from '../../../lib/outcome.ts';
-import { totalLength, type BufferList } from '../../../lib/bytes/buffer-list.ts';
-import { rankByRendezvous } from '../../../lib/distributed/rendezvous-hashing.ts';
-import { singleFlight } from '../../../lib/async/single-flight.ts';
-import { smallBytesMax } from '../../../limits.ts';
-import type { Platform } from '../../../platform.ts';
-import type { RequestOf } from '../../../protocol/contract.ts';
-import { blocksContract, type Referral } from '../../../protocol/contracts/blocks.ts';
-import { storesForOthers } from '../../../protocol/contracts/membership.ts';
-import type { ObjectManifest } from '../../../protocol/objects/object-manifest.ts';
-import type { Bus } from '../../../service.ts';
+import { evictOldest } from '../../../../lib/collections/evict-oldest.ts';
+import type { GroupId, ObjectId, PeerId } from '../../../../lib/ids.ts';
+import { ignoreFault, FaultError, type Outcome } from '../../../../lib/outcome.ts';
+import { totalLength, type BufferList } from '../../../../lib/bytes/buffer-list.ts';
+import { rankByRendezvous } from '../../../../lib/distributed/rendezvous-hashing.ts';
+import { singleFlight } from '../../../../lib/async/single-flight.ts';
+import { smallBytesMax } from '../../../../protocol/limits.ts';
+import type { Platform } from '../../../../platform/ports.ts';
+import type { RequestOf } from '../../../../protocol/contract.ts';
+import { blocksContract, type Referral } from '../../../../protocol/contracts/blocks.ts';
+import { storesForOthers } from '../../../../protocol/contracts/membership.ts';
+import type { ObjectManifest } from '../../../../protocol/objects/object-manifest.ts';
+import type { Bus } from '../../../../platform/service.ts';
 import type { RemoteGroupReader } from './remote-group-reader.ts';
 import type { ObjectReader } from './object-reader.ts';
 import { leafHash } from '../coding/leaf-hash.ts';

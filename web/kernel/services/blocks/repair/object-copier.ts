@@ -1,14 +1,14 @@
 // Copies objects from anywhere into this tab's store, including everything that a bundle
 // references. Repair then spreads them in the group.
-import type { GroupId, IdentityId, ObjectId } from '../../../lib/ids.ts';
-import { FaultError } from '../../../lib/outcome.ts';
-import { Semaphore } from '../../../runtime/semaphore.ts';
-import { forEachConcurrently } from '../../../lib/async/for-each-concurrently.ts';
-import { slowTransferMsMax } from '../../../limits.ts';
-import type { Platform } from '../../../platform.ts';
-import { shardBundleType } from '../../../protocol/objects/shard-bundle.ts';
-import { blocksContract } from '../../../protocol/contracts/blocks.ts';
-import type { Bus, Call } from '../../../service.ts';
+import type { GroupId, IdentityId, ObjectId } from '../../../../lib/ids.ts';
+import { FaultError } from '../../../../lib/outcome.ts';
+import { Semaphore } from '../../../../platform/runtime/semaphore.ts';
+import { forEachConcurrently } from '../../../../lib/async/for-each-concurrently.ts';
+import { slowTransferMsMax } from '../../../../protocol/limits.ts';
+import type { Platform } from '../../../../platform/ports.ts';
+import { shardBundleType } from '../../../../protocol/objects/shard-bundle.ts';
+import { blocksContract } from '../../../../protocol/contracts/blocks.ts';
+import type { Bus, Call } from '../../../../platform/service.ts';
 import type { Admission, LocalStore } from '../store/admission.ts';
 import { ShardBundleReader } from '../read/bundle-reader.ts';
 import type { ObjectReader } from '../read/object-reader.ts';

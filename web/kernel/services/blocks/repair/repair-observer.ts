@@ -1,10 +1,10 @@
 // Infers the group's repairs from the holdings that members announce anyway, for the Network page.
 // An object counts as repaired when it gains a holder after another has fallen silent or left.
-import { evictOldest } from '../../../lib/collections/evict-oldest.ts';
-import type { IdentityId, ObjectId, PeerId } from '../../../lib/ids.ts';
-import type { Clock } from '../../../platform.ts';
-import type { ObservedRepair } from '../../../protocol/contracts/blocks.ts';
-import type { Member } from '../../../protocol/contracts/membership.ts';
+import { evictOldest } from '../../../../lib/collections/evict-oldest.ts';
+import type { IdentityId, ObjectId, PeerId } from '../../../../lib/ids.ts';
+import type { Clock } from '../../../../platform/ports.ts';
+import type { ObservedRepair } from '../../../../protocol/contracts/blocks.ts';
+import type { Member } from '../../../../protocol/contracts/membership.ts';
 import { freshMs } from './repair-scheduler.ts';
 
 const lossesMax = 8;

@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { identityId, makePeerId, objectId, storeId, type PeerId } from '../../../lib/ids.ts';
-import type { Member } from '../../../protocol/contracts/membership.ts';
+import { identityId, makePeerId, objectId, storeId, type PeerId } from '../../../../lib/ids.ts';
+import type { Member } from '../../../../protocol/contracts/membership.ts';
 import { distinctHoldersOf } from '../holdings/object-health.ts';
 import { RecodeHysteresis } from './recode-hysteresis.ts';
 import { kFor, nMaxOf, smallCopiesFor } from '../coding/redundancy-policy.ts';

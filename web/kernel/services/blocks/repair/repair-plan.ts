@@ -1,10 +1,10 @@
 // Plans the repair of one object from the group's holdings: which slots are missing, who should get
 // them, and which local slot is surplus. Pure.
-import type { IdentityId, ObjectId, PeerId, StoreId } from '../../../lib/ids.ts';
-import { rendezvousRank } from '../../../lib/distributed/rendezvous-hashing.ts';
-import type { Urgency } from '../../../protocol/contracts/blocks.ts';
-import { storesForOthers, type Member } from '../../../protocol/contracts/membership.ts';
-import { mayDownload } from '../../../protocol/donors/offer.ts';
+import type { IdentityId, ObjectId, PeerId, StoreId } from '../../../../lib/ids.ts';
+import { rendezvousRank } from '../../../../lib/distributed/rendezvous-hashing.ts';
+import type { Urgency } from '../../../../protocol/contracts/blocks.ts';
+import { storesForOthers, type Member } from '../../../../protocol/contracts/membership.ts';
+import { mayDownload } from '../../../../protocol/donors/offer.ts';
 import { kFor, nMaxOf, smallCopiesFor } from '../coding/redundancy-policy.ts';
 import { objectHealthOf, distinctHoldersOf, maximumMatching } from '../holdings/object-health.ts';
 import { hasHeadroom } from '../store/headroom.ts';

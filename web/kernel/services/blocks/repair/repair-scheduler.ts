@@ -1,24 +1,24 @@
 // Schedules repair. An object is checked whenever its holdings or the membership change. If slices
 // are missing and this tab is the acting steward (rule 8), it places them, most endangered objects
 // first. Each store drops its own surplus slots.
-import { isResultType } from '../../../formats/result-metadata.ts';
-import type { IdentityId, ObjectId, PeerId, StoreId } from '../../../lib/ids.ts';
+import { isResultType } from '../../../../protocol/formats/result-metadata.ts';
+import type { IdentityId, ObjectId, PeerId, StoreId } from '../../../../lib/ids.ts';
 import {
   recodeUpAfterMs,
   repairBurstBytes,
   repairBytesPerSecond,
   stewardDelayMs,
-} from '../../../limits.ts';
-import type { Platform } from '../../../platform.ts';
-import { isLocalState } from '../../../protocol/checkpoints/checkpoint.ts';
-import type { Urgency } from '../../../protocol/contracts/blocks.ts';
-import { storesForOthers } from '../../../protocol/contracts/membership.ts';
-import { shardBundleType } from '../../../protocol/objects/shard-bundle.ts';
-import { jobKey } from '../../../protocol/objects/retention-record.ts';
-import type { Retention } from '../../../protocol/objects/retention.ts';
-import type { ExpiryClock } from '../../../runtime/expiry-clock.ts';
-import { Timer } from '../../../runtime/timer.ts';
-import type { ScopedBus } from '../../../service.ts';
+} from '../../../../protocol/limits.ts';
+import type { Platform } from '../../../../platform/ports.ts';
+import { isLocalState } from '../../../../protocol/checkpoints/checkpoint.ts';
+import type { Urgency } from '../../../../protocol/contracts/blocks.ts';
+import { storesForOthers } from '../../../../protocol/contracts/membership.ts';
+import { shardBundleType } from '../../../../protocol/objects/shard-bundle.ts';
+import { jobKey } from '../../../../protocol/objects/retention-record.ts';
+import type { Retention } from '../../../../protocol/objects/retention.ts';
+import type { ExpiryClock } from '../../../../platform/runtime/expiry-clock.ts';
+import { Timer } from '../../../../platform/runtime/timer.ts';
+import type { ScopedBus } from '../../../../platform/service.ts';
 import { isSmall } from '../coding/layout.ts';
 import { SliceRebuilder, type RebuildResult } from './slice-rebuilder.ts';
 import type { ObjectReader } from '../read/object-reader.ts';
@@ -40,7 +40,7 @@ import type { Seeder } from './seeder.ts';
 import { urgencyOf } from '../store/headroom.ts';
 import type { SliceStore } from '../store/slice-store.ts';
 import type { Holding } from '../holdings/slot-types.ts';
-import { ByteThrottle } from '../../../runtime/byte-throttle.ts';
+import { ByteThrottle } from '../../../../platform/runtime/byte-throttle.ts';
 
 /** Debounce delay: a tab that joins or leaves causes several views and announcements. */
 export const settleMs = 500;

@@ -1,7 +1,7 @@
 // The uploads of this tab's staged objects. A staged object is hashed and stored here first, so that
 // it has an id, and can be read, before any of it has been sent.
-import type { ObjectId } from '../../../lib/ids.ts';
-import { isLocalState } from '../../../protocol/checkpoints/checkpoint.ts';
+import type { ObjectId } from '../../../../lib/ids.ts';
+import { isLocalState } from '../../../../protocol/checkpoints/checkpoint.ts';
 import { isStaged } from '../coding/layout.ts';
 import { copiesOf } from '../holdings/object-health.ts';
 import type { PlacedObject } from '../write/slice-placer.ts';

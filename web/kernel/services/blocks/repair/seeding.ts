@@ -1,20 +1,20 @@
 // Uploads one staged object to its holders. The author sends each segment once, to one holder, which
 // acts as its distributor: it codes the segment and forwards the slices to the others. Distributors
 // are not trusted, so in the end the author asks each holder what it has, and sends it the rest.
-import { joinBuffers } from '../../../lib/bytes/buffer-list.ts';
-import type { ObjectId, PeerId } from '../../../lib/ids.ts';
-import { FaultError, ignoreFault, unwrap } from '../../../lib/outcome.ts';
-import { slowTransferMsMax } from '../../../limits.ts';
-import type { Platform } from '../../../platform.ts';
-import { blocksContract } from '../../../protocol/contracts/blocks.ts';
-import type { ScopedBus } from '../../../service.ts';
+import { joinBuffers } from '../../../../lib/bytes/buffer-list.ts';
+import type { ObjectId, PeerId } from '../../../../lib/ids.ts';
+import { FaultError, ignoreFault, unwrap } from '../../../../lib/outcome.ts';
+import { slowTransferMsMax } from '../../../../protocol/limits.ts';
+import type { Platform } from '../../../../platform/ports.ts';
+import { blocksContract } from '../../../../protocol/contracts/blocks.ts';
+import type { ScopedBus } from '../../../../platform/service.ts';
 import type { EncodedManifest } from '../coding/manifest-codec.ts';
 import { hashAt, signRecoding, slicesOf } from '../coding/recoding.ts';
 import { indexesOf, type Coding } from '../coding/layout.ts';
 import { transferMs, type MemberView } from '../member-view.ts';
 import { offersRoom, type RepairTask, type SlotPlacement } from './repair-plan.ts';
 import type { SliceRebuilder } from './slice-rebuilder.ts';
-import { mayDownload } from '../../../protocol/donors/offer.ts';
+import { mayDownload } from '../../../../protocol/donors/offer.ts';
 import { shareOfOne } from '../store/admission.ts';
 import { urgencyOf } from '../store/headroom.ts';
 import type { SliceStore } from '../store/slice-store.ts';

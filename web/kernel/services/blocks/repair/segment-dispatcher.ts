@@ -1,8 +1,8 @@
 // Decides which segment of a staged object is sent next, and to which distributor. Segments go in
 // order, but those that a reader waits for go at once. The least busy distributor gets the next one,
 // so slow connections get few.
-import type { PeerId } from '../../../lib/ids.ts';
-import { segmentBytes } from '../../../limits.ts';
+import type { PeerId } from '../../../../lib/ids.ts';
+import { segmentBytes } from '../../../../protocol/limits.ts';
 
 /** This is enough to fill an uplink. */
 const sendingMax = 8;

@@ -1,18 +1,18 @@
 // Rebuilds an object's missing slices and sends them to their new holders, segment by segment.
 // Slices that a member already has are skipped, so an interrupted repair resumes where it stopped.
-import type { IdentityId, ObjectId, PeerId } from '../../../lib/ids.ts';
-import { equalBytes } from '../../../lib/bytes/bytes.ts';
-import { FaultError, success, type Outcome } from '../../../lib/outcome.ts';
-import { buffersPerMessageMax } from '../../../limits.ts';
-import type { Platform } from '../../../platform.ts';
+import type { IdentityId, ObjectId, PeerId } from '../../../../lib/ids.ts';
+import { equalBytes } from '../../../../lib/bytes/bytes.ts';
+import { FaultError, success, type Outcome } from '../../../../lib/outcome.ts';
+import { buffersPerMessageMax } from '../../../../protocol/limits.ts';
+import type { Platform } from '../../../../platform/ports.ts';
 import {
   blocksContract,
   manifestInlineBytesMax,
   sliceQueryHashesMax,
   type Urgency,
-} from '../../../protocol/contracts/blocks.ts';
-import type { ObjectManifest } from '../../../protocol/objects/object-manifest.ts';
-import type { Bus } from '../../../service.ts';
+} from '../../../../protocol/contracts/blocks.ts';
+import type { ObjectManifest } from '../../../../protocol/objects/object-manifest.ts';
+import type { Bus } from '../../../../platform/service.ts';
 import type { ObjectReader } from '../read/object-reader.ts';
 import { isStaged } from '../coding/layout.ts';
 import { parseManifest } from '../coding/manifest-codec.ts';
@@ -25,7 +25,7 @@ import type { SlotPlacement, RepairTask } from './repair-plan.ts';
 import { urgencyOf } from '../store/headroom.ts';
 import type { SliceStore } from '../store/slice-store.ts';
 import type { SignedRecoding } from '../holdings/slot-types.ts';
-import type { ByteThrottle } from '../../../runtime/byte-throttle.ts';
+import type { ByteThrottle } from '../../../../platform/runtime/byte-throttle.ts';
 
 const segmentsInFlightMax = 2;
 /** All receivers are asked at once, perhaps over a slow uplink. */

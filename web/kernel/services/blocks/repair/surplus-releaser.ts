@@ -1,16 +1,16 @@
 // Drops this store's surplus slots. A slot must have been surplus for a while, and stores drop one
 // at a time. An unverified re-coding is never a reason, or one forgery would make all stores drop
 // their data.
-import { evictOldest } from '../../../lib/collections/evict-oldest.ts';
-import type { IdentityId, ObjectId } from '../../../lib/ids.ts';
-import { releaseAfterMs } from '../../../limits.ts';
-import type { Platform } from '../../../platform.ts';
-import type { Scope } from '../../../runtime/scope.ts';
+import { evictOldest } from '../../../../lib/collections/evict-oldest.ts';
+import type { IdentityId, ObjectId } from '../../../../lib/ids.ts';
+import { releaseAfterMs } from '../../../../protocol/limits.ts';
+import type { Platform } from '../../../../platform/ports.ts';
+import type { Scope } from '../../../../platform/runtime/scope.ts';
 import type { ObjectReader } from '../read/object-reader.ts';
 import { falseRecodingMessage, isRecodingCorrect } from '../coding/recoding.ts';
 import type { RepairSubject, SlotRelease } from './repair-plan.ts';
 import type { SliceStore } from '../store/slice-store.ts';
-import type { ByteThrottle } from '../../../runtime/byte-throttle.ts';
+import type { ByteThrottle } from '../../../../platform/runtime/byte-throttle.ts';
 
 /**
  * The delay between two stores dropping slots of one object, long enough for the first one's

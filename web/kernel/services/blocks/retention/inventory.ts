@@ -1,13 +1,16 @@
 // Adds up what one identity's jobs and files occupy: in this store, its group, and other groups.
-import { findStoreNodes } from '../../../find-store-nodes.ts';
-import { GroupCaller } from '../../../group-caller.ts';
-import type { GroupId, IdentityId, ObjectId } from '../../../lib/ids.ts';
-import type { Outcome } from '../../../lib/outcome.ts';
-import { manifestsMax } from '../../../limits.ts';
-import { inventoryFilesMax, type Inventory } from '../../../protocol/contracts/blocks-retention.ts';
-import { blocksContract } from '../../../protocol/contracts/blocks.ts';
-import { isFile } from '../../../protocol/objects/object-manifest.ts';
-import type { Bus } from '../../../service.ts';
+import { findStoreNodes } from '../../../../platform/requests/find-store-nodes.ts';
+import { GroupCaller } from '../../../../platform/requests/group-caller.ts';
+import type { GroupId, IdentityId, ObjectId } from '../../../../lib/ids.ts';
+import type { Outcome } from '../../../../lib/outcome.ts';
+import { manifestsMax } from '../../../../protocol/limits.ts';
+import {
+  inventoryFilesMax,
+  type Inventory,
+} from '../../../../protocol/contracts/blocks-retention.ts';
+import { blocksContract } from '../../../../protocol/contracts/blocks.ts';
+import { isFile } from '../../../../protocol/objects/object-manifest.ts';
+import type { Bus } from '../../../../platform/service.ts';
 import type { MemberView } from '../member-view.ts';
 import type { SliceStore } from '../store/slice-store.ts';
 import { hasStore } from '../placement-order.ts';

@@ -1,17 +1,17 @@
 // Gathers the facts that decide the retention of this store's objects, drops what may go, and evicts
 // jobs and overdue files when the store is full.
-import { isResultType } from '../../../formats/result-metadata.ts';
-import { isHex64, objectId, type IdentityId, type ObjectId } from '../../../lib/ids.ts';
-import { expiryGraceMs } from '../../../limits.ts';
-import { shardBundleType } from '../../../protocol/objects/shard-bundle.ts';
-import { codeType, isFile, itemsType } from '../../../protocol/objects/object-manifest.ts';
+import { isResultType } from '../../../../protocol/formats/result-metadata.ts';
+import { isHex64, objectId, type IdentityId, type ObjectId } from '../../../../lib/ids.ts';
+import { expiryGraceMs } from '../../../../protocol/limits.ts';
+import { shardBundleType } from '../../../../protocol/objects/shard-bundle.ts';
+import { codeType, isFile, itemsType } from '../../../../protocol/objects/object-manifest.ts';
 import {
   jobKey,
   retentionKey,
   type JobTag,
   type RetentionRecord,
-} from '../../../protocol/objects/retention-record.ts';
-import { Semaphore } from '../../../runtime/semaphore.ts';
+} from '../../../../protocol/objects/retention-record.ts';
+import { Semaphore } from '../../../../platform/runtime/semaphore.ts';
 import type { ManifestSummary } from '../store/object-catalog.ts';
 import type { ObjectOrigin, RetentionPolicy } from '../store/retention-policy.ts';
 import { inWriteBatches } from '../store/slice-persistence.ts';
@@ -23,8 +23,8 @@ import {
   overdueSinceOf,
   retentionOf,
   type Retention,
-} from '../../../protocol/objects/retention.ts';
-import type { ExpiryClock } from '../../../runtime/expiry-clock.ts';
+} from '../../../../protocol/objects/retention.ts';
+import type { ExpiryClock } from '../../../../platform/runtime/expiry-clock.ts';
 import type { Blocklist } from '../store/blocklist.ts';
 import type { Payer } from '../store/occupancy.ts';
 

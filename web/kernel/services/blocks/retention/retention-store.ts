@@ -1,24 +1,24 @@
 // Signs, verifies and persists retention records. They are kept for as long as a stale peer could
 // return with the data that they are about: if its expiry is soft, until the table needs the room.
 import * as v from 'valibot';
-import { union, type RangeList } from '../../../lib/collections/range-list.ts';
-import { decodeWire, encodeWire } from '../../../lib/encoding/wire-codec.ts';
-import { expiryGraceMs, jobLifeMsMax, receivedRangesMax } from '../../../limits.ts';
-import type { Platform, WriteOp } from '../../../platform.ts';
-import type { RequestOf } from '../../../protocol/contract.ts';
-import type { blocksContract } from '../../../protocol/contracts/blocks.ts';
+import { union, type RangeList } from '../../../../lib/collections/range-list.ts';
+import { decodeWire, encodeWire } from '../../../../lib/encoding/wire-codec.ts';
+import { expiryGraceMs, jobLifeMsMax, receivedRangesMax } from '../../../../protocol/limits.ts';
+import type { Platform, WriteOp } from '../../../../platform/ports.ts';
+import type { RequestOf } from '../../../../protocol/contract.ts';
+import type { blocksContract } from '../../../../protocol/contracts/blocks.ts';
 import {
   retentionRecordSchema,
   retentionStates,
   signedRetentionRecordSchema,
   type RetentionRecord,
   type SignedRetentionRecord,
-} from '../../../protocol/objects/retention-record.ts';
-import { Semaphore } from '../../../runtime/semaphore.ts';
+} from '../../../../protocol/objects/retention-record.ts';
+import { Semaphore } from '../../../../platform/runtime/semaphore.ts';
 import { ownBytes } from '../store/slice-persistence.ts';
 import { keyOf, RetentionTable, type RetentionEntry } from './retention-table.ts';
-import { expiryOf, isReleased } from '../../../protocol/objects/retention.ts';
-import type { ExpiryClock } from '../../../runtime/expiry-clock.ts';
+import { expiryOf, isReleased } from '../../../../protocol/objects/retention.ts';
+import type { ExpiryClock } from '../../../../platform/runtime/expiry-clock.ts';
 
 export type RetentionChange = RequestOf<typeof blocksContract.updateRetentionRecord>;
 /** `displaced` retention records are forgotten before their time. */

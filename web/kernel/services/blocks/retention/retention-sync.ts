@@ -2,35 +2,35 @@
 // bridges, replicate all of them: each announces its digest when that changes or it meets a peer,
 // and the peer pulls the buckets that differ. So an idle network sends nothing, and a visitor gets
 // no history.
-import { findStoreNodes } from '../../../find-store-nodes.ts';
+import { findStoreNodes } from '../../../../platform/requests/find-store-nodes.ts';
 import { Disseminator } from '../../../gossip/disseminator.ts';
-import { GroupCaller } from '../../../group-caller.ts';
-import { waitAtMost } from '../../../lib/async/wait-at-most.ts';
-import { equalBytes, hexOf } from '../../../lib/bytes/bytes.ts';
-import { evictOldest } from '../../../lib/collections/evict-oldest.ts';
-import { activeBridgeOf } from '../../../lib/distributed/active-bridge.ts';
-import type { GroupId, PeerId } from '../../../lib/ids.ts';
-import { ignoreFault, unwrap, type Outcome } from '../../../lib/outcome.ts';
-import { ackWaitMs, linksMax } from '../../../limits.ts';
-import type { Random } from '../../../platform.ts';
+import { GroupCaller } from '../../../../platform/requests/group-caller.ts';
+import { waitAtMost } from '../../../../lib/async/wait-at-most.ts';
+import { equalBytes, hexOf } from '../../../../lib/bytes/bytes.ts';
+import { evictOldest } from '../../../../lib/collections/evict-oldest.ts';
+import { activeBridgeOf } from '../../../../lib/distributed/active-bridge.ts';
+import type { GroupId, PeerId } from '../../../../lib/ids.ts';
+import { ignoreFault, unwrap, type Outcome } from '../../../../lib/outcome.ts';
+import { ackWaitMs, linksMax } from '../../../../protocol/limits.ts';
+import type { Random } from '../../../../platform/ports.ts';
 import {
   retentionBuckets,
   retentionDigestBytes,
   retentionRecordsPerMessageMax,
-} from '../../../protocol/contracts/blocks-retention.ts';
-import { blocksContract } from '../../../protocol/contracts/blocks.ts';
-import { groupsContract } from '../../../protocol/contracts/groups.ts';
+} from '../../../../protocol/contracts/blocks-retention.ts';
+import { blocksContract } from '../../../../protocol/contracts/blocks.ts';
+import { groupsContract } from '../../../../protocol/contracts/groups.ts';
 import {
   membershipContract,
   storesForOthers,
   type Member,
-} from '../../../protocol/contracts/membership.ts';
-import type { KeyVersion } from '../../../protocol/gossip.ts';
-import type { SignedRetentionRecord } from '../../../protocol/objects/retention-record.ts';
-import { retry } from '../../../runtime/retry.ts';
-import { Semaphore } from '../../../runtime/semaphore.ts';
-import { Timer } from '../../../runtime/timer.ts';
-import type { ScopedBus } from '../../../service.ts';
+} from '../../../../protocol/contracts/membership.ts';
+import type { KeyVersion } from '../../../../protocol/gossip.ts';
+import type { SignedRetentionRecord } from '../../../../protocol/objects/retention-record.ts';
+import { retry } from '../../../../platform/runtime/retry.ts';
+import { Semaphore } from '../../../../platform/runtime/semaphore.ts';
+import { Timer } from '../../../../platform/runtime/timer.ts';
+import type { ScopedBus } from '../../../../platform/service.ts';
 import type { MemberView } from '../member-view.ts';
 import type { RetentionStore } from './retention-store.ts';
 import { bucketOf } from './retention-table.ts';

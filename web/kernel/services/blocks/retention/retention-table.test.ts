@@ -1,10 +1,10 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import type { IdentityId } from '../../../lib/ids.ts';
+import type { IdentityId } from '../../../../lib/ids.ts';
 import {
   retentionStates,
   type RetentionRecord,
-} from '../../../protocol/objects/retention-record.ts';
+} from '../../../../protocol/objects/retention-record.ts';
 import { seededRandom } from '../../../testing/seeded-random.ts';
 import { RetentionTable, type RetentionEntry, type TableLimits } from './retention-table.ts';
 

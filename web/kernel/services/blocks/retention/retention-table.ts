@@ -5,18 +5,18 @@ import {
   deletionsPerIdentityMax,
   jobsPerIdentityMax,
   retentionRecordsMax,
-} from '../../../limits.ts';
+} from '../../../../protocol/limits.ts';
 import {
   retentionBuckets,
   retentionDigestBytes,
-} from '../../../protocol/contracts/blocks-retention.ts';
+} from '../../../../protocol/contracts/blocks-retention.ts';
 import {
   retentionKey,
   retentionVersion,
   type RetentionRecord,
   type SignedRetentionRecord,
-} from '../../../protocol/objects/retention-record.ts';
-import { isEvictable } from '../../../protocol/objects/retention.ts';
+} from '../../../../protocol/objects/retention-record.ts';
+import { isEvictable } from '../../../../protocol/objects/retention.ts';
 
 export interface RetentionEntry {
   readonly record: RetentionRecord;

@@ -1,11 +1,11 @@
 import { describe, expect, test } from 'vitest';
-import { resultType } from '../../../formats/result-metadata.ts';
-import { encodeWire } from '../../../lib/encoding/wire-codec.ts';
-import type { ObjectId } from '../../../lib/ids.ts';
-import { unwrap } from '../../../lib/outcome.ts';
-import { blocksContract } from '../../../protocol/contracts/blocks.ts';
-import { itemsType } from '../../../protocol/objects/object-manifest.ts';
-import type { JobTag } from '../../../protocol/objects/retention-record.ts';
+import { resultType } from '../../../../protocol/formats/result-metadata.ts';
+import { encodeWire } from '../../../../lib/encoding/wire-codec.ts';
+import type { ObjectId } from '../../../../lib/ids.ts';
+import { unwrap } from '../../../../lib/outcome.ts';
+import { blocksContract } from '../../../../protocol/contracts/blocks.ts';
+import { itemsType } from '../../../../protocol/objects/object-manifest.ts';
+import type { JobTag } from '../../../../protocol/objects/retention-record.ts';
 import {
   BlocksCluster,
   bytesOf,
@@ -15,7 +15,7 @@ import {
 } from '../../../testing/blocks-cluster.ts';
 import type { PutSettings } from '../write/slice-placer.ts';
 import type { RetentionChange } from './retention-store.ts';
-import { isEvictable } from '../../../protocol/objects/retention.ts';
+import { isEvictable } from '../../../../protocol/objects/retention.ts';
 
 const KiB = 1024;
 const identityOf = ({ tab }: BlocksTab) => tab.bus.self.identity;

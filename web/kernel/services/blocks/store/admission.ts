@@ -1,16 +1,21 @@
 // Decides what this store accepts from other peers, by its owner's consent, the deny list, expiry,
 // and each identity's share of the quota.
-import { hexOf } from '../../../lib/bytes/bytes.ts';
-import { objectId, type IdentityId, type ObjectId, type StoreId } from '../../../lib/ids.ts';
-import { FaultError, unwrap } from '../../../lib/outcome.ts';
-import { forEachConcurrently } from '../../../lib/async/for-each-concurrently.ts';
-import { expiryGraceMs, jobLifeMsMax, manifestsMax, segmentBytesMax } from '../../../limits.ts';
-import type { Platform } from '../../../platform.ts';
-import type { RequestOf } from '../../../protocol/contract.ts';
-import type { blocksContract } from '../../../protocol/contracts/blocks.ts';
-import type { ObjectManifest } from '../../../protocol/objects/object-manifest.ts';
-import { jobKey } from '../../../protocol/objects/retention-record.ts';
-import type { Call, Self } from '../../../service.ts';
+import { hexOf } from '../../../../lib/bytes/bytes.ts';
+import { objectId, type IdentityId, type ObjectId, type StoreId } from '../../../../lib/ids.ts';
+import { FaultError, unwrap } from '../../../../lib/outcome.ts';
+import { forEachConcurrently } from '../../../../lib/async/for-each-concurrently.ts';
+import {
+  expiryGraceMs,
+  jobLifeMsMax,
+  manifestsMax,
+  segmentBytesMax,
+} from '../../../../protocol/limits.ts';
+import type { Platform } from '../../../../platform/ports.ts';
+import type { RequestOf } from '../../../../protocol/contract.ts';
+import type { blocksContract } from '../../../../protocol/contracts/blocks.ts';
+import type { ObjectManifest } from '../../../../protocol/objects/object-manifest.ts';
+import { jobKey } from '../../../../protocol/objects/retention-record.ts';
+import type { Call, Self } from '../../../../platform/service.ts';
 import { manifestsBytesMax } from './eviction-order.ts';
 import { leafHash } from '../coding/leaf-hash.ts';
 import { idOfManifest, parseManifest, type EncodedManifest } from '../coding/manifest-codec.ts';

@@ -1,15 +1,15 @@
 // Drops the objects that this store must not hold, and refuses them if they are sent again.
-import { evictOldest } from '../../../lib/collections/evict-oldest.ts';
-import type { IdentityId, ObjectId } from '../../../lib/ids.ts';
-import { FaultError } from '../../../lib/outcome.ts';
-import { isResultType } from '../../../formats/result-metadata.ts';
-import { bundleObjectsMax } from '../../../limits.ts';
-import type { Clock } from '../../../platform.ts';
-import { nothingDenied, type Denied } from '../../../protocol/operator/deny-list.ts';
-import type { Self } from '../../../service.ts';
+import { evictOldest } from '../../../../lib/collections/evict-oldest.ts';
+import type { IdentityId, ObjectId } from '../../../../lib/ids.ts';
+import { FaultError } from '../../../../lib/outcome.ts';
+import { isResultType } from '../../../../protocol/formats/result-metadata.ts';
+import { bundleObjectsMax } from '../../../../protocol/limits.ts';
+import type { Clock } from '../../../../platform/ports.ts';
+import { nothingDenied, type Denied } from '../../../../protocol/operator/deny-list.ts';
+import type { Self } from '../../../../platform/service.ts';
 import { isSmall } from '../coding/layout.ts';
 import type { SliceStore } from './slice-store.ts';
-import { isFile, itemsType } from '../../../protocol/objects/object-manifest.ts';
+import { isFile, itemsType } from '../../../../protocol/objects/object-manifest.ts';
 import type { ObjectOrigin } from './retention-policy.ts';
 
 /**

@@ -1,7 +1,7 @@
 // An in-memory cache of segments, slices and manifests, bounded by size.
-import { assert } from '../../../lib/assert.ts';
-import { totalLength, type BufferList } from '../../../lib/bytes/buffer-list.ts';
-import { chunkHeaderBytes } from '../../../protocol/transport/frame.ts';
+import { assert } from '../../../../lib/assert.ts';
+import { totalLength, type BufferList } from '../../../../lib/bytes/buffer-list.ts';
+import { chunkHeaderBytes } from '../../../../protocol/transport/frame.ts';
 
 interface CacheEntry {
   readonly chunks: BufferList;

@@ -1,7 +1,7 @@
 // Chooses what a full store evicts, and in which order. Pure.
-import type { IdentityId, ObjectId } from '../../../lib/ids.ts';
-import { manifestsMax } from '../../../limits.ts';
-import { isLocalState } from '../../../protocol/checkpoints/checkpoint.ts';
+import type { IdentityId, ObjectId } from '../../../../lib/ids.ts';
+import { manifestsMax } from '../../../../protocol/limits.ts';
+import { isLocalState } from '../../../../protocol/checkpoints/checkpoint.ts';
 import type { ObjectCatalog } from './object-catalog.ts';
 import type { SliceMeta } from './slice-persistence.ts';
 import type { Slot } from '../holdings/slot-types.ts';

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
-import { storeId } from '../../../lib/ids.ts';
-import { copiesMax } from '../../../limits.ts';
+import { storeId } from '../../../../lib/ids.ts';
+import { copiesMax } from '../../../../protocol/limits.ts';
 import { hexNumber, someActor, someIdentity, someObject } from '../../../testing/fake-jobs.ts';
 import type { Holding } from '../holdings/slot-types.ts';
 import { createEvictionPolicy } from './eviction-policy.ts';

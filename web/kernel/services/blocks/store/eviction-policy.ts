@@ -1,6 +1,6 @@
 // Decides which local slots may be evicted because other stores hold enough of the object.
-import type { ObjectId, StoreId } from '../../../lib/ids.ts';
-import { rendezvousRank } from '../../../lib/distributed/rendezvous-hashing.ts';
+import type { ObjectId, StoreId } from '../../../../lib/ids.ts';
+import { rendezvousRank } from '../../../../lib/distributed/rendezvous-hashing.ts';
 import type { EvictionPolicy } from './eviction-order.ts';
 import { distinctHoldersOf } from '../holdings/object-health.ts';
 import { smallCopiesFor } from '../coding/redundancy-policy.ts';

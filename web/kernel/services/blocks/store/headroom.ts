@@ -1,8 +1,8 @@
 // How full a store may be and still accept data. Pure. Copies of old data stop early, so that a new
 // donor has room for new work, and the last part is kept for owners who store little.
-import { manifestsMax } from '../../../limits.ts';
-import type { Urgency } from '../../../protocol/contracts/blocks.ts';
-import { itemsType, type ObjectManifest } from '../../../protocol/objects/object-manifest.ts';
+import { manifestsMax } from '../../../../protocol/limits.ts';
+import type { Urgency } from '../../../../protocol/contracts/blocks.ts';
+import { itemsType, type ObjectManifest } from '../../../../protocol/objects/object-manifest.ts';
 
 export interface Amount {
   bytes: number;

@@ -1,8 +1,8 @@
 // Frees the slices of an upload as soon as it runs out of room: two half-stored results could block
 // each other.
-import { evictOldest } from '../../../lib/collections/evict-oldest.ts';
-import { FaultError, isOutOfSpace } from '../../../lib/outcome.ts';
-import type { Clock } from '../../../platform.ts';
+import { evictOldest } from '../../../../lib/collections/evict-oldest.ts';
+import { FaultError, isOutOfSpace } from '../../../../lib/outcome.ts';
+import type { Clock } from '../../../../platform/ports.ts';
 import type { SliceStore } from './slice-store.ts';
 
 /** Slices that were already on their way are refused too. */

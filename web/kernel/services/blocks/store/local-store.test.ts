@@ -1,11 +1,11 @@
 // The slice store and its admission rules, without a network whose repair would hide a loss.
 import { describe, expect, it, vi } from 'vitest';
-import { bytesOfHex } from '../../../lib/bytes/bytes.ts';
-import { encodeWire } from '../../../lib/encoding/wire-codec.ts';
-import { failure, unwrap, type FaultError } from '../../../lib/outcome.ts';
-import { expiryGraceMs } from '../../../limits.ts';
-import type { ObjectManifest } from '../../../protocol/objects/object-manifest.ts';
-import { Denied } from '../../../protocol/operator/deny-list.ts';
+import { bytesOfHex } from '../../../../lib/bytes/bytes.ts';
+import { encodeWire } from '../../../../lib/encoding/wire-codec.ts';
+import { failure, unwrap, type FaultError } from '../../../../lib/outcome.ts';
+import { expiryGraceMs } from '../../../../protocol/limits.ts';
+import type { ObjectManifest } from '../../../../protocol/objects/object-manifest.ts';
+import { Denied } from '../../../../protocol/operator/deny-list.ts';
 import { bytesOf, day } from '../../../testing/blocks-cluster.ts';
 import { someActor, someGroup, someIdentity } from '../../../testing/fake-jobs.ts';
 import { MemoryNetwork } from '../../../testing/memory-transport.ts';

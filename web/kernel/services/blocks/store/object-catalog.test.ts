@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { objectId } from '../../../lib/ids.ts';
-import type { ObjectManifest } from '../../../protocol/objects/object-manifest.ts';
+import { objectId } from '../../../../lib/ids.ts';
+import type { ObjectManifest } from '../../../../protocol/objects/object-manifest.ts';
 import { hexNumber, someIdentity } from '../../../testing/fake-jobs.ts';
 import { encodeManifest } from '../coding/manifest-codec.ts';
 import { ObjectCatalog, parsedManifestsMax } from './object-catalog.ts';

@@ -1,10 +1,10 @@
 // The in-memory index of a store's manifests and re-codings, and of the slots that its slices
 // complete.
-import type { IdentityId, ObjectId } from '../../../lib/ids.ts';
-import { codingsPerObjectMax } from '../../../limits.ts';
-import { isLocalState } from '../../../protocol/checkpoints/checkpoint.ts';
-import type { ObjectManifest } from '../../../protocol/objects/object-manifest.ts';
-import { jobKey, type JobTag } from '../../../protocol/objects/retention-record.ts';
+import type { IdentityId, ObjectId } from '../../../../lib/ids.ts';
+import { codingsPerObjectMax } from '../../../../protocol/limits.ts';
+import { isLocalState } from '../../../../protocol/checkpoints/checkpoint.ts';
+import type { ObjectManifest } from '../../../../protocol/objects/object-manifest.ts';
+import { jobKey, type JobTag } from '../../../../protocol/objects/retention-record.ts';
 import { indexesOf, layoutOf, type SliceLayout } from '../coding/layout.ts';
 import { parseManifest, parseRecoding } from '../coding/manifest-codec.ts';
 import { nMaxOf } from '../coding/redundancy-policy.ts';

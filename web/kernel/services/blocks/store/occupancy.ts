@@ -1,9 +1,9 @@
 // Attributes a store's retained slices and manifests to jobs, files and owners. Pure. A slice that
 // several jobs share is charged to one of them, so the totals are estimates.
-import type { IdentityId, ObjectId } from '../../../lib/ids.ts';
-import { jobKey, type JobTag } from '../../../protocol/objects/retention-record.ts';
+import type { IdentityId, ObjectId } from '../../../../lib/ids.ts';
+import { jobKey, type JobTag } from '../../../../protocol/objects/retention-record.ts';
 import type { Amount } from './headroom.ts';
-import { evictionOrder } from '../../../protocol/objects/retention.ts';
+import { evictionOrder } from '../../../../protocol/objects/retention.ts';
 
 /** A job, or else an object with a soft expiry, which is evicted by itself, or else its author. */
 export interface Payer {

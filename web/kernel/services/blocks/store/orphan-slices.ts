@@ -1,8 +1,8 @@
 // Slices that no manifest lists yet. They are safe while their upload goes on, and go with their job.
 // After a reload or a long silence they are abandoned: the upload may still resume, unless a full
 // store evicts them first.
-import type { Clock } from '../../../platform.ts';
-import type { JobTag } from '../../../protocol/objects/retention-record.ts';
+import type { Clock } from '../../../../platform/ports.ts';
+import type { JobTag } from '../../../../protocol/objects/retention-record.ts';
 import type { SliceIndex } from './slice-index.ts';
 
 export const abandonAfterMs = 600_000;

@@ -1,9 +1,9 @@
 // What a store needs to know about retention (rule 12).
-import type { ObjectId } from '../../../lib/ids.ts';
-import type { Clock } from '../../../platform.ts';
-import type { ObjectManifest } from '../../../protocol/objects/object-manifest.ts';
-import type { JobTag } from '../../../protocol/objects/retention-record.ts';
-import { retentionOf, type Retention } from '../../../protocol/objects/retention.ts';
+import type { ObjectId } from '../../../../lib/ids.ts';
+import type { Clock } from '../../../../platform/ports.ts';
+import type { ObjectManifest } from '../../../../protocol/objects/object-manifest.ts';
+import type { JobTag } from '../../../../protocol/objects/retention-record.ts';
+import { retentionOf, type Retention } from '../../../../protocol/objects/retention.ts';
 import type { EvictionDates, Payer } from './occupancy.ts';
 
 /** A slice that arrives before its manifest has only some of these. */

@@ -1,7 +1,7 @@
 // Keeps a store's database and its index in step, and notices when the browser clears the database.
-import type { ObjectId } from '../../../lib/ids.ts';
-import type { Outcome } from '../../../lib/outcome.ts';
-import type { Platform, WriteOp, WriteOptions } from '../../../platform.ts';
+import type { ObjectId } from '../../../../lib/ids.ts';
+import type { Outcome } from '../../../../lib/outcome.ts';
+import type { Platform, WriteOp, WriteOptions } from '../../../../platform/ports.ts';
 import type { ByteCache } from './byte-cache.ts';
 import { inWriteBatches, metaWrite, sliceDeletes } from './slice-persistence.ts';
 import { dataLossMessageOf, loadStore, recodingKey } from './store-loading.ts';

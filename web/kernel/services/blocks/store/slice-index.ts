@@ -1,7 +1,7 @@
 // What a store holds, in memory: its slices, its objects, and which references which. Every change
 // is charged to the quota, and announced if it completes or breaks a slot.
-import { assert } from '../../../lib/assert.ts';
-import type { IdentityId, ObjectId } from '../../../lib/ids.ts';
+import { assert } from '../../../../lib/assert.ts';
+import type { IdentityId, ObjectId } from '../../../../lib/ids.ts';
 import type { StoreContents } from './eviction-order.ts';
 import { ObjectCatalog } from './object-catalog.ts';
 import type { Occupancy } from './occupancy.ts';

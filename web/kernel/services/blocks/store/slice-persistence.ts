@@ -4,11 +4,11 @@
 // values cost less: in Chromium, 64 MiB took 0.3 CPU seconds to read and hash and 0.6 to write in
 // values of 1 MiB, but 0.4 and 0.9 in values of 256 KiB.
 import * as v from 'valibot';
-import { concatBytes } from '../../../lib/bytes/bytes.ts';
-import { success, type Outcome } from '../../../lib/outcome.ts';
-import { segmentBytes } from '../../../limits.ts';
-import type { Storage, WriteOp } from '../../../platform.ts';
-import { amount, natural } from '../../../protocol/schemas.ts';
+import { concatBytes } from '../../../../lib/bytes/bytes.ts';
+import { success, type Outcome } from '../../../../lib/outcome.ts';
+import { segmentBytes } from '../../../../protocol/limits.ts';
+import type { Storage, WriteOp } from '../../../../platform/ports.ts';
+import { amount, natural } from '../../../../protocol/schemas.ts';
 
 /** Larger transactions are no faster, and make others wait. */
 export const putsPerWrite = 4;

@@ -1,11 +1,11 @@
 // The local store of slices and manifests. Slices are verified on every read, limited by the quota,
 // and deleted when they expire or are released.
-import type { ObjectId } from '../../../lib/ids.ts';
-import { failure, success, type Outcome } from '../../../lib/outcome.ts';
-import { joinBuffers, type BufferList } from '../../../lib/bytes/buffer-list.ts';
-import type { Platform, WriteOp } from '../../../platform.ts';
-import type { Urgency } from '../../../protocol/contracts/blocks.ts';
-import type { ObjectManifest } from '../../../protocol/objects/object-manifest.ts';
+import type { ObjectId } from '../../../../lib/ids.ts';
+import { failure, success, type Outcome } from '../../../../lib/outcome.ts';
+import { joinBuffers, type BufferList } from '../../../../lib/bytes/buffer-list.ts';
+import type { Platform, WriteOp } from '../../../../platform/ports.ts';
+import type { Urgency } from '../../../../protocol/contracts/blocks.ts';
+import type { ObjectManifest } from '../../../../protocol/objects/object-manifest.ts';
 import { ByteCache } from './byte-cache.ts';
 import { indexesOf, layoutOf } from '../coding/layout.ts';
 import { manifestsPerBatch, type EvictionPolicy } from './eviction-order.ts';
@@ -31,7 +31,7 @@ import {
 } from './slice-persistence.ts';
 import type { StoreSliceOptions, Recoding, SignedRecoding, Slot } from '../holdings/slot-types.ts';
 import { recodingKey } from './store-loading.ts';
-import type { Retention } from '../../../protocol/objects/retention.ts';
+import type { Retention } from '../../../../protocol/objects/retention.ts';
 
 export const slicesMax = 200_000;
 /**

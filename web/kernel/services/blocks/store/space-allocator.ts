@@ -1,10 +1,10 @@
 // Finds room in a store for new data: it keeps the headroom free, and evicts what is worth less.
-import type { ObjectId } from '../../../lib/ids.ts';
-import { failure, success, type Outcome } from '../../../lib/outcome.ts';
-import type { WriteOp, WriteOptions } from '../../../platform.ts';
-import { isLocalState } from '../../../protocol/checkpoints/checkpoint.ts';
-import type { Urgency } from '../../../protocol/contracts/blocks.ts';
-import { jobKey } from '../../../protocol/objects/retention-record.ts';
+import type { ObjectId } from '../../../../lib/ids.ts';
+import { failure, success, type Outcome } from '../../../../lib/outcome.ts';
+import type { WriteOp, WriteOptions } from '../../../../platform/ports.ts';
+import { isLocalState } from '../../../../protocol/checkpoints/checkpoint.ts';
+import type { Urgency } from '../../../../protocol/contracts/blocks.ts';
+import { jobKey } from '../../../../protocol/objects/retention-record.ts';
 import {
   evictableManifests,
   evictableSlices,

@@ -1,7 +1,7 @@
 // Accounts a store's usage against its quota: the lower of the user's limit and what the browser
 // allows.
-import { failure, type Outcome } from '../../../lib/outcome.ts';
-import type { Storage } from '../../../platform.ts';
+import { failure, type Outcome } from '../../../../lib/outcome.ts';
+import type { Storage } from '../../../../platform/ports.ts';
 
 /** Applies until the user's limit is known. */
 export const allowedBytesDefault = 512 * 1024 * 1024;

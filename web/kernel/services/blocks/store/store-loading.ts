@@ -1,13 +1,13 @@
 // Loads the slice metadata, manifests and re-codings from the database at startup. Malformed
 // entries are ignored.
 import * as v from 'valibot';
-import { isHex64, objectId, type ObjectId } from '../../../lib/ids.ts';
-import { success, type Outcome } from '../../../lib/outcome.ts';
-import type { Storage } from '../../../platform.ts';
+import { isHex64, objectId, type ObjectId } from '../../../../lib/ids.ts';
+import { success, type Outcome } from '../../../../lib/outcome.ts';
+import type { Storage } from '../../../../platform/ports.ts';
 import {
   signedRecodingSchema,
   type ObjectManifest,
-} from '../../../protocol/objects/object-manifest.ts';
+} from '../../../../protocol/objects/object-manifest.ts';
 import { parseManifest, parseRecoding } from '../coding/manifest-codec.ts';
 import { metaKey, metaSchema, strayKeys, type SliceMeta } from './slice-persistence.ts';
 import type { SignedRecoding } from '../holdings/slot-types.ts';

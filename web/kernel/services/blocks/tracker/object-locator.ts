@@ -1,19 +1,19 @@
 // Finds which other groups may hold an object, and their contacts. These are only hints: what is
 // read is verified against its hash.
-import { evictOldest } from '../../../lib/collections/evict-oldest.ts';
-import type { GroupId, ObjectId, PeerId } from '../../../lib/ids.ts';
-import { rankByRendezvous } from '../../../lib/distributed/rendezvous-hashing.ts';
-import { singleFlight } from '../../../lib/async/single-flight.ts';
-import type { Clock } from '../../../platform.ts';
-import { hintedGroupsMax } from '../../../protocol/contracts/blocks.ts';
+import { evictOldest } from '../../../../lib/collections/evict-oldest.ts';
+import type { GroupId, ObjectId, PeerId } from '../../../../lib/ids.ts';
+import { rankByRendezvous } from '../../../../lib/distributed/rendezvous-hashing.ts';
+import { singleFlight } from '../../../../lib/async/single-flight.ts';
+import type { Clock } from '../../../../platform/ports.ts';
+import { hintedGroupsMax } from '../../../../protocol/contracts/blocks.ts';
 import {
   groupsContract,
   type GroupsView,
   type Neighbour,
-} from '../../../protocol/contracts/groups.ts';
-import { trackerContract, type GroupContacts } from '../../../protocol/contracts/tracker.ts';
-import type { Bus } from '../../../service.ts';
-import { findStoreNodes } from '../../../find-store-nodes.ts';
+} from '../../../../protocol/contracts/groups.ts';
+import { trackerContract, type GroupContacts } from '../../../../protocol/contracts/tracker.ts';
+import type { Bus } from '../../../../platform/service.ts';
+import { findStoreNodes } from '../../../../platform/requests/find-store-nodes.ts';
 
 const hintsMax = 100_000;
 const cachedGroupsMax = 1_024;

@@ -1,16 +1,16 @@
 // Announces this store's objects to the tracker. Every holder announces for itself, so an object
 // stays findable wherever its holders move.
-import { evictOldest } from '../../../lib/collections/evict-oldest.ts';
-import type { ObjectId } from '../../../lib/ids.ts';
-import { rendezvousRank } from '../../../lib/distributed/rendezvous-hashing.ts';
-import { isResultType } from '../../../formats/result-metadata.ts';
-import type { Clock } from '../../../platform.ts';
-import { shardBundleType } from '../../../protocol/objects/shard-bundle.ts';
-import { checkpointType } from '../../../protocol/checkpoints/checkpoint.ts';
-import { trackerContract } from '../../../protocol/contracts/tracker.ts';
-import { itemsType } from '../../../protocol/objects/object-manifest.ts';
-import { Timer } from '../../../runtime/timer.ts';
-import type { Bus } from '../../../service.ts';
+import { evictOldest } from '../../../../lib/collections/evict-oldest.ts';
+import type { ObjectId } from '../../../../lib/ids.ts';
+import { rendezvousRank } from '../../../../lib/distributed/rendezvous-hashing.ts';
+import { isResultType } from '../../../../protocol/formats/result-metadata.ts';
+import type { Clock } from '../../../../platform/ports.ts';
+import { shardBundleType } from '../../../../protocol/objects/shard-bundle.ts';
+import { checkpointType } from '../../../../protocol/checkpoints/checkpoint.ts';
+import { trackerContract } from '../../../../protocol/contracts/tracker.ts';
+import { itemsType } from '../../../../protocol/objects/object-manifest.ts';
+import { Timer } from '../../../../platform/runtime/timer.ts';
+import type { Bus } from '../../../../platform/service.ts';
 import type { HoldingsSync } from '../holdings/holdings-sync.ts';
 import { trackerKey } from './object-locator.ts';
 import type { SliceStore } from '../store/slice-store.ts';

@@ -1,14 +1,14 @@
 // Packs objects into the segments of a bundle (shard-bundle.ts).
-import { bytesOfHex, concatBytes } from '../../../lib/bytes/bytes.ts';
-import type { ObjectId } from '../../../lib/ids.ts';
-import { encodeLarge } from '../../../lib/encoding/wire-codec.ts';
-import { ignoreFault } from '../../../lib/outcome.ts';
-import { segmentBytes, smallBytesMax } from '../../../limits.ts';
+import { bytesOfHex, concatBytes } from '../../../../lib/bytes/bytes.ts';
+import type { ObjectId } from '../../../../lib/ids.ts';
+import { encodeLarge } from '../../../../lib/encoding/wire-codec.ts';
+import { ignoreFault } from '../../../../lib/outcome.ts';
+import { segmentBytes, smallBytesMax } from '../../../../protocol/limits.ts';
 import {
   bundleTrailerBytes,
   inlinedManifestBytesMax,
   type ShardBundleIndex,
-} from '../../../protocol/objects/shard-bundle.ts';
+} from '../../../../protocol/objects/shard-bundle.ts';
 import { isSmall } from '../coding/layout.ts';
 import type { ShardBundleCache } from '../read/bundle-cache.ts';
 

@@ -1,16 +1,16 @@
 // Uploads one object segment by segment: each is coded, and its slices go to the local store and
 // the holders. A few segments are in flight at a time, which keeps the link busy and bounds memory.
-import { failure, success, unwrap, type Outcome } from '../../../lib/outcome.ts';
-import { joinBuffers } from '../../../lib/bytes/buffer-list.ts';
+import { failure, success, unwrap, type Outcome } from '../../../../lib/outcome.ts';
+import { joinBuffers } from '../../../../lib/bytes/buffer-list.ts';
 import {
   objectSegmentsMax,
   putSegmentsInFlightMax,
   segmentBytesMax,
   smallBytesMax,
-} from '../../../limits.ts';
-import { isLocalState } from '../../../protocol/checkpoints/checkpoint.ts';
-import type { ObjectManifest } from '../../../protocol/objects/object-manifest.ts';
-import type { Coder } from '../../../platform.ts';
+} from '../../../../protocol/limits.ts';
+import { isLocalState } from '../../../../protocol/checkpoints/checkpoint.ts';
+import type { ObjectManifest } from '../../../../protocol/objects/object-manifest.ts';
+import type { Coder } from '../../../../platform/ports.ts';
 import {
   hashesOf,
   type AcknowledgedSlot,

@@ -1,13 +1,13 @@
 // Places slices, manifests and re-codings on other stores, and waits for their durable
 // acknowledgements.
-import { bytesOfHex, concatBytes } from '../../../lib/bytes/bytes.ts';
-import type { IdentityId, ObjectId, StoreId } from '../../../lib/ids.ts';
-import { failure, success, type Outcome } from '../../../lib/outcome.ts';
-import { blocksContract, type Urgency } from '../../../protocol/contracts/blocks.ts';
-import { storesForOthers } from '../../../protocol/contracts/membership.ts';
-import type { ObjectManifest } from '../../../protocol/objects/object-manifest.ts';
-import type { Coder, Platform } from '../../../platform.ts';
-import type { Bus } from '../../../service.ts';
+import { bytesOfHex, concatBytes } from '../../../../lib/bytes/bytes.ts';
+import type { IdentityId, ObjectId, StoreId } from '../../../../lib/ids.ts';
+import { failure, success, type Outcome } from '../../../../lib/outcome.ts';
+import { blocksContract, type Urgency } from '../../../../protocol/contracts/blocks.ts';
+import { storesForOthers } from '../../../../protocol/contracts/membership.ts';
+import type { ObjectManifest } from '../../../../protocol/objects/object-manifest.ts';
+import type { Coder, Platform } from '../../../../platform/ports.ts';
+import type { Bus } from '../../../../platform/service.ts';
 import { codingFor, placedOf, type Coding } from '../coding/layout.ts';
 import { copiesOf } from '../holdings/object-health.ts';
 import { leafHash } from '../coding/leaf-hash.ts';

@@ -1,6 +1,6 @@
 // Sends the slices of one slot of a new object to one holder. If that holder fails, the next
 // candidate replaces it and gets the earlier slices too.
-import type { Outcome } from '../../../lib/outcome.ts';
+import type { Outcome } from '../../../../lib/outcome.ts';
 import type { HashedSlice } from './slice-placer.ts';
 import type { StoreMember } from '../placement-order.ts';
 import type { StragglerTimeout } from './straggler-timeout.ts';

@@ -1,7 +1,7 @@
 // Times out the stragglers among the parallel deliveries of a segment's slices. Otherwise one slow
 // connection, or a holder that accepts a byte at a time, would hold up every put in the group.
-import type { Clock } from '../../../platform.ts';
-import { failure, type Outcome } from '../../../lib/outcome.ts';
+import type { Clock } from '../../../../platform/ports.ts';
+import { failure, type Outcome } from '../../../../lib/outcome.ts';
 
 export class StragglerTimeout {
   readonly #beganAt: number;

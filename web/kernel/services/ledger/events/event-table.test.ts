@@ -1,8 +1,12 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { hexOf } from '../../../lib/bytes/bytes.ts';
-import { encodeWire } from '../../../lib/encoding/wire-codec.ts';
-import type { EventBody, LedgerEvent, SignedEvent } from '../../../protocol/jobs/ledger-event.ts';
+import { hexOf } from '../../../../lib/bytes/bytes.ts';
+import { encodeWire } from '../../../../lib/encoding/wire-codec.ts';
+import type {
+  EventBody,
+  LedgerEvent,
+  SignedEvent,
+} from '../../../../protocol/jobs/ledger-event.ts';
 import {
   computed,
   hexNumber,
@@ -15,7 +19,7 @@ import {
 } from '../../../testing/fake-jobs.ts';
 import { EventTable } from './event-table.ts';
 import { unpackEvents } from './packed-events.ts';
-import { encodeEvent, decodeEvent } from '../../../formats/signed-event.ts';
+import { encodeEvent, decodeEvent } from '../../../../protocol/formats/signed-event.ts';
 
 const body: fc.Arbitrary<EventBody> = fc.oneof(
   {

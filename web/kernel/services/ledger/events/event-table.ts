@@ -3,11 +3,11 @@
 //
 // A computed event fits in its row, and its signed bytes are re-encoded on demand. Other events,
 // and those with a non-canonical encoding, are stored verbatim. Rows are never removed or changed.
-import { assert } from '../../../lib/assert.ts';
-import { concatBytes, equalBytes, hexInto, hexOf } from '../../../lib/bytes/bytes.ts';
-import type { EventId, JobId, ObjectId, PeerId, RecordId } from '../../../lib/ids.ts';
-import { encodeWire } from '../../../lib/encoding/wire-codec.ts';
-import type { LedgerEvent, SignedEvent } from '../../../protocol/jobs/ledger-event.ts';
+import { assert } from '../../../../lib/assert.ts';
+import { concatBytes, equalBytes, hexInto, hexOf } from '../../../../lib/bytes/bytes.ts';
+import type { EventId, JobId, ObjectId, PeerId, RecordId } from '../../../../lib/ids.ts';
+import { encodeWire } from '../../../../lib/encoding/wire-codec.ts';
+import type { LedgerEvent, SignedEvent } from '../../../../protocol/jobs/ledger-event.ts';
 import {
   authorBytes,
   computedEvent,
@@ -18,7 +18,7 @@ import {
   type RareFields,
 } from './packed-events.ts';
 import { RowIndex } from './row-index.ts';
-import { encodeEvent, decodeEvent } from '../../../formats/signed-event.ts';
+import { encodeEvent, decodeEvent } from '../../../../protocol/formats/signed-event.ts';
 
 // The layout of a row: the event's id, three hashes and the signature; then numbers.
 const recordAt = 32;

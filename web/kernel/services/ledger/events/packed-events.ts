@@ -2,19 +2,19 @@
 // written once, hashes are bytes, and each event keeps its author's signature. The packer need not
 // be trusted: a reader re-encodes each event's signed bytes and verifies them as usual.
 import * as v from 'valibot';
-import { hexOf } from '../../../lib/bytes/bytes.ts';
-import type { IdentityId, JobId, ObjectId, PeerId, RecordId } from '../../../lib/ids.ts';
-import { parse } from '../../../lib/encoding/fast-validate.ts';
-import { decodeWire } from '../../../lib/encoding/wire-codec.ts';
-import { eventsPerSnapshotMax } from '../../../limits.ts';
+import { hexOf } from '../../../../lib/bytes/bytes.ts';
+import type { IdentityId, JobId, ObjectId, PeerId, RecordId } from '../../../../lib/ids.ts';
+import { parse } from '../../../../lib/encoding/fast-validate.ts';
+import { decodeWire } from '../../../../lib/encoding/wire-codec.ts';
+import { eventsPerSnapshotMax } from '../../../../protocol/limits.ts';
 import {
   failedRangesMax,
   signedEventSchema,
   type EventBody,
   type LedgerEvent,
   type SignedEvent,
-} from '../../../protocol/jobs/ledger-event.ts';
-import { phasesSchema } from '../../../protocol/jobs/phases.ts';
+} from '../../../../protocol/jobs/ledger-event.ts';
+import { phasesSchema } from '../../../../protocol/jobs/phases.ts';
 import {
   amount,
   bytes,
@@ -22,8 +22,8 @@ import {
   listOf,
   rangeSchema,
   text,
-} from '../../../protocol/schemas.ts';
-import { encodeEvent } from '../../../formats/signed-event.ts';
+} from '../../../../protocol/schemas.ts';
+import { encodeEvent } from '../../../../protocol/formats/signed-event.ts';
 
 export type ComputedBody = Extract<EventBody, { kind: 'computed' }>;
 export type ComputedEvent = LedgerEvent & { readonly body: ComputedBody };

@@ -1,23 +1,23 @@
 // Signs, decodes and verifies jobs and events (rule 1). Each signature also covers a tag and the
 // job's id, so it cannot be replayed for another purpose or job.
-import { hexOf } from '../../../lib/bytes/bytes.ts';
-import { eventId, jobId, type EventId, type JobId } from '../../../lib/ids.ts';
-import { failure, success, type Outcome } from '../../../lib/outcome.ts';
-import { parse } from '../../../lib/encoding/fast-validate.ts';
-import { decodeWire, encodeWire } from '../../../lib/encoding/wire-codec.ts';
-import { eventBytesMax, jobManifestBytesMax } from '../../../limits.ts';
-import type { Digest, Signer } from '../../../platform.ts';
+import { hexOf } from '../../../../lib/bytes/bytes.ts';
+import { eventId, jobId, type EventId, type JobId } from '../../../../lib/ids.ts';
+import { failure, success, type Outcome } from '../../../../lib/outcome.ts';
+import { parse } from '../../../../lib/encoding/fast-validate.ts';
+import { decodeWire, encodeWire } from '../../../../lib/encoding/wire-codec.ts';
+import { eventBytesMax, jobManifestBytesMax } from '../../../../protocol/limits.ts';
+import type { Digest, Signer } from '../../../../platform/ports.ts';
 import {
   eventSchema,
   type LedgerEvent,
   type SignedEvent,
-} from '../../../protocol/jobs/ledger-event.ts';
+} from '../../../../protocol/jobs/ledger-event.ts';
 import {
   jobManifestSchema,
   type JobManifest,
   type SignedJob,
-} from '../../../protocol/jobs/job-manifest.ts';
-import { encodeEvent } from '../../../formats/signed-event.ts';
+} from '../../../../protocol/jobs/job-manifest.ts';
+import { encodeEvent } from '../../../../protocol/formats/signed-event.ts';
 
 export interface LedgerCrypto {
   readonly digest: Digest;

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { makePeerId, type IdentityId, type JobId } from '../../../lib/ids.ts';
-import type { EventBody } from '../../../protocol/jobs/ledger-event.ts';
+import { makePeerId, type IdentityId, type JobId } from '../../../../lib/ids.ts';
+import type { EventBody } from '../../../../protocol/jobs/ledger-event.ts';
 import { hexNumber, manifestOf } from '../../../testing/fake-jobs.ts';
 import { testSigner } from '../../../testing/test-crypto.ts';
 import { validateEvent } from './validation.ts';

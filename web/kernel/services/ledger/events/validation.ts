@@ -3,18 +3,23 @@
 //
 // An event is validated only against itself and the manifest, never against other events, so every
 // replica rejects the same ones.
-import { peerBelongsTo, type JobId } from '../../../lib/ids.ts';
-import { jobItemsMax, jobLifeMsMax } from '../../../limits.ts';
-import type { EventBody, LedgerEvent } from '../../../protocol/jobs/ledger-event.ts';
+import { peerBelongsTo, type JobId } from '../../../../lib/ids.ts';
+import { jobItemsMax, jobLifeMsMax } from '../../../../protocol/limits.ts';
+import type { EventBody, LedgerEvent } from '../../../../protocol/jobs/ledger-event.ts';
 import {
   isAudited,
   isVoted,
   type JobInput,
   type JobManifest,
-} from '../../../protocol/jobs/job-manifest.ts';
-import { refusalOfLayers } from '../../../protocol/jobs/validate-layer-modules.ts';
-import type { Range } from '../../../protocol/schemas.ts';
-import { fitsItsVersion, hasLanes, votesByItem, isShardable } from '../../../formats/job-rules.ts';
+} from '../../../../protocol/jobs/job-manifest.ts';
+import { refusalOfLayers } from '../../../../protocol/jobs/validate-layer-modules.ts';
+import type { Range } from '../../../../protocol/schemas.ts';
+import {
+  fitsItsVersion,
+  hasLanes,
+  votesByItem,
+  isShardable,
+} from '../../../../protocol/formats/job-rules.ts';
 
 /**
  * How far an item's wall time may exceed its limit: a throttled worker still computes a tenth of

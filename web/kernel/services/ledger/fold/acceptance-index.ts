@@ -1,6 +1,6 @@
 // Indexes the submitter's acceptances by the computed event that they name (rule 6). Only row
 // numbers are stored; details are read on demand.
-import type { EventId } from '../../../lib/ids.ts';
+import type { EventId } from '../../../../lib/ids.ts';
 import type { EventTable } from '../events/event-table.ts';
 import type { AcceptedSpan } from './batch-fold.ts';
 

@@ -8,9 +8,9 @@
 // results in it or its successors; then the lowest version, because a tab that knew of a rival used
 // a higher one; then the smallest event id. An append beats a close, so that a concurrent close
 // loses no input. The losing tab appends or closes again.
-import type { EventId } from '../../../lib/ids.ts';
-import { jobItemsMax } from '../../../limits.ts';
-import type { InputBatch, JobManifest } from '../../../protocol/jobs/job-manifest.ts';
+import type { EventId } from '../../../../lib/ids.ts';
+import { jobItemsMax } from '../../../../protocol/limits.ts';
+import type { InputBatch, JobManifest } from '../../../../protocol/jobs/job-manifest.ts';
 import type { SettingBody } from './settings-fold.ts';
 
 interface ChainNode {

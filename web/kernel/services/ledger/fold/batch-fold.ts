@@ -1,11 +1,11 @@
 // Folds the events about one batch of a job's input into the outcomes of its items (rule 6).
-import { assert } from '../../../lib/assert.ts';
-import type { EventId, IdentityId } from '../../../lib/ids.ts';
-import { subtract, union } from '../../../lib/collections/range-list.ts';
-import { RangeMap, RangeSet, type Entry } from '../../../lib/collections/range-map.ts';
-import type { InputBatch } from '../../../protocol/jobs/job-manifest.ts';
-import type { RaisedCall } from '../../../protocol/jobs/ledger-event.ts';
-import type { Range } from '../../../protocol/schemas.ts';
+import { assert } from '../../../../lib/assert.ts';
+import type { EventId, IdentityId } from '../../../../lib/ids.ts';
+import { subtract, union } from '../../../../lib/collections/range-list.ts';
+import { RangeMap, RangeSet, type Entry } from '../../../../lib/collections/range-map.ts';
+import type { InputBatch } from '../../../../protocol/jobs/job-manifest.ts';
+import type { RaisedCall } from '../../../../protocol/jobs/ledger-event.ts';
+import type { Range } from '../../../../protocol/schemas.ts';
 import {
   redecided,
   emptyCellInRound,

@@ -1,6 +1,6 @@
 // Collects the item ranges that an event decides or reopens.
-import { RangeSet } from '../../../lib/collections/range-map.ts';
-import type { Range } from '../../../protocol/schemas.ts';
+import { RangeSet } from '../../../../lib/collections/range-map.ts';
+import type { Range } from '../../../../protocol/schemas.ts';
 
 /** Adjacent ranges are merged. */
 export class ChangeCollector {

@@ -1,6 +1,6 @@
 // Counts each donor's successes, failures and time in one batch, as the batch's cells change.
-import type { IdentityId } from '../../../lib/ids.ts';
-import type { DonorTally } from '../../../protocol/contracts/ledger.ts';
+import type { IdentityId } from '../../../../lib/ids.ts';
+import type { DonorTally } from '../../../../protocol/contracts/ledger.ts';
 import type { ItemCell } from './item-cell.ts';
 
 type Counts = { -readonly [Key in Exclude<keyof DonorTally, 'identity'>]: number };

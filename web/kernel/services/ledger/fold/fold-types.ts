@@ -1,7 +1,7 @@
 // Types that a job's fold shares with its callers.
-import type { EventId, IdentityId, JobId } from '../../../lib/ids.ts';
-import type { InputBatch } from '../../../protocol/jobs/job-manifest.ts';
-import type { PartVotes } from '../../../protocol/jobs/votes.ts';
+import type { EventId, IdentityId, JobId } from '../../../../lib/ids.ts';
+import type { InputBatch } from '../../../../protocol/jobs/job-manifest.ts';
+import type { PartVotes } from '../../../../protocol/jobs/votes.ts';
 
 export interface UndecidedSpan {
   range: [number, number];

@@ -1,8 +1,8 @@
 // Counts how often each item was interrupted by a returning donor or a waiting job, and how long it had run.
 // Independent of the order of events.
-import type { IdentityId } from '../../../lib/ids.ts';
-import { interruptionsMax } from '../../../limits.ts';
-import type { LongItem } from '../../../protocol/contracts/ledger.ts';
+import type { IdentityId } from '../../../../lib/ids.ts';
+import { interruptionsMax } from '../../../../protocol/limits.ts';
+import type { LongItem } from '../../../../protocol/contracts/ledger.ts';
 
 interface ItemInterruptions {
   readonly times: Map<IdentityId, number>;

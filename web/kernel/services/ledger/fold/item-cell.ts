@@ -3,9 +3,9 @@
 //
 // It depends only on the set of events applied, not on their order, and its size is bounded.
 // Results of other rounds do not affect it.
-import type { EventId, IdentityId } from '../../../lib/ids.ts';
-import { itemAttemptsMax, itemAttemptsOfAnyMax } from '../../../limits.ts';
-import type { RaisedCall } from '../../../protocol/jobs/ledger-event.ts';
+import type { EventId, IdentityId } from '../../../../lib/ids.ts';
+import { itemAttemptsMax, itemAttemptsOfAnyMax } from '../../../../protocol/limits.ts';
+import type { RaisedCall } from '../../../../protocol/jobs/ledger-event.ts';
 
 /** A computed event, as a cell sees it. */
 export interface CellCandidate {

@@ -1,9 +1,9 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { soakTest } from '../../../../../e2e/harness/soak-test.ts';
-import type { EventId } from '../../../lib/ids.ts';
-import { itemAttemptsMax, itemAttemptsOfAnyMax } from '../../../limits.ts';
-import type { EventBody, LedgerEvent } from '../../../protocol/jobs/ledger-event.ts';
+import type { EventId } from '../../../../lib/ids.ts';
+import { itemAttemptsMax, itemAttemptsOfAnyMax } from '../../../../protocol/limits.ts';
+import type { EventBody, LedgerEvent } from '../../../../protocol/jobs/ledger-event.ts';
 import { JobFold } from './job-fold.ts';
 import {
   computed,

@@ -1,29 +1,33 @@
 // Folds a job's set of events into its state (rules 6, 10). Pure, and independent of order and
 // duplicates. Each batch of input has its own fold, and the batches in the append chain make up the
 // job.
-import type { EventId, GroupId, IdentityId, JobId } from '../../../lib/ids.ts';
-import { hasEnded } from '../../../lib/jobs/terminal-states.ts';
+import type { EventId, GroupId, IdentityId, JobId } from '../../../../lib/ids.ts';
+import { hasEnded } from '../../../../protocol/jobs/terminal-states.ts';
 import {
   countItems,
   overlap,
   subtract,
   type RangeList,
-} from '../../../lib/collections/range-list.ts';
-import { partitionPoint } from '../../../lib/collections/partition-point.ts';
-import { RangeSet } from '../../../lib/collections/range-map.ts';
-import { unreachable } from '../../../lib/unreachable.ts';
-import { itemAttemptsMax } from '../../../limits.ts';
-import type { DecidedSpan, LongItem } from '../../../protocol/contracts/ledger.ts';
-import type { ClosingCheck } from '../../../protocol/jobs/votes.ts';
-import type { EventBody, LedgerEvent, SignedEvent } from '../../../protocol/jobs/ledger-event.ts';
+} from '../../../../lib/collections/range-list.ts';
+import { partitionPoint } from '../../../../lib/collections/partition-point.ts';
+import { RangeSet } from '../../../../lib/collections/range-map.ts';
+import { unreachable } from '../../../../lib/unreachable.ts';
+import { itemAttemptsMax } from '../../../../protocol/limits.ts';
+import type { DecidedSpan, LongItem } from '../../../../protocol/contracts/ledger.ts';
+import type { ClosingCheck } from '../../../../protocol/jobs/votes.ts';
+import type {
+  EventBody,
+  LedgerEvent,
+  SignedEvent,
+} from '../../../../protocol/jobs/ledger-event.ts';
 import {
   hasCheckpoints,
   isAudited,
   isVoted,
   type InputBatch,
   type JobManifest,
-} from '../../../protocol/jobs/job-manifest.ts';
-import type { Range } from '../../../protocol/schemas.ts';
+} from '../../../../protocol/jobs/job-manifest.ts';
+import type { Range } from '../../../../protocol/schemas.ts';
 import { failedBy, withdrawnRound } from './item-cell.ts';
 import { AppendChain } from './append-chain.ts';
 import {
@@ -51,8 +55,8 @@ import { Acceptances } from './acceptance-index.ts';
 import { NondeterministicItems } from './nondeterministic-items.ts';
 import { Votes, type VoteEvent, type VerdictChange } from '../voting/vote-fold.ts';
 import { WorkMeter } from './work-meter.ts';
-import { nondeterministicRunOf, votesByItem } from '../../../formats/job-rules.ts';
-import type { JobActivity } from '../../../lib/jobs/activity.ts';
+import { nondeterministicRunOf, votesByItem } from '../../../../protocol/formats/job-rules.ts';
+import type { JobActivity } from '../../../../protocol/jobs/activity.ts';
 
 /** By then, the submitter has seen items fail. */
 const timeoutsScannedMax = 16;

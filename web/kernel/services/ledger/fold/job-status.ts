@@ -1,13 +1,13 @@
 // Derives a job's state and activity from its fold. Pure.
-import { intersect } from '../../../lib/collections/range-list.ts';
-import type { DecidedSpan, JobSummary, LongItem } from '../../../protocol/contracts/ledger.ts';
-import { isAudited, type JobManifest } from '../../../protocol/jobs/job-manifest.ts';
+import { intersect } from '../../../../lib/collections/range-list.ts';
+import type { DecidedSpan, JobSummary, LongItem } from '../../../../protocol/contracts/ledger.ts';
+import { isAudited, type JobManifest } from '../../../../protocol/jobs/job-manifest.ts';
 import type { DecidedRun } from './batch-fold.ts';
 import type { ComputedBody } from '../events/packed-events.ts';
 import type { SettingsFold } from './settings-fold.ts';
 import type { WorkMeter } from './work-meter.ts';
 import type { Votes } from '../voting/vote-fold.ts';
-import type { DelayCause, FailureCause } from '../../../lib/jobs/activity.ts';
+import type { DelayCause, FailureCause } from '../../../../protocol/jobs/activity.ts';
 
 export type JobState = JobSummary['state'];
 export type JobStatus = Pick<JobSummary, 'state' | 'activity'>;

@@ -1,7 +1,7 @@
 // Detects when too many of a job's items are nondeterministic (rule 14).
-import { countItems, intersect, union } from '../../../lib/collections/range-list.ts';
-import { nondeterministicItemsMin } from '../../../limits.ts';
-import type { Range } from '../../../protocol/schemas.ts';
+import { countItems, intersect, union } from '../../../../lib/collections/range-list.ts';
+import { nondeterministicItemsMin } from '../../../../protocol/limits.ts';
+import type { Range } from '../../../../protocol/schemas.ts';
 import type { BatchFold } from './batch-fold.ts';
 
 /**

@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import type { EventId } from '../../../lib/ids.ts';
-import type { EventBody, LedgerEvent } from '../../../protocol/jobs/ledger-event.ts';
+import type { EventId } from '../../../../lib/ids.ts';
+import type { EventBody, LedgerEvent } from '../../../../protocol/jobs/ledger-event.ts';
 import {
   computed,
   eventOf,

@@ -1,9 +1,9 @@
 // Folds the submitter's settings (rule 10). For each field, the setting with the highest (version,
 // event id) wins. A cancel is final.
-import type { EventId, GroupId } from '../../../lib/ids.ts';
-import type { AuditState, EventBody } from '../../../protocol/jobs/ledger-event.ts';
-import { type JobManifest } from '../../../protocol/jobs/job-manifest.ts';
-import type { Layer } from '../../../lib/jobs/syscall-layer-types.ts';
+import type { EventId, GroupId } from '../../../../lib/ids.ts';
+import type { AuditState, EventBody } from '../../../../protocol/jobs/ledger-event.ts';
+import { type JobManifest } from '../../../../protocol/jobs/job-manifest.ts';
+import type { Layer } from '../../../../protocol/jobs/syscall-layer-types.ts';
 
 export type SettingBody = Extract<EventBody, { kind: 'setting' }>;
 

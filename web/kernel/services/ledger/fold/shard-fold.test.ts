@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import type { EventBody } from '../../../protocol/jobs/ledger-event.ts';
+import type { EventBody } from '../../../../protocol/jobs/ledger-event.ts';
 import {
   computed,
   eventOf,

@@ -1,10 +1,14 @@
 // Folds the leases of a root ledger (rule 13). They decide no item; they keep groups from computing
 // the same ones.
-import type { EventId, GroupId, PeerId } from '../../../lib/ids.ts';
-import { subtract, union, type RangeList } from '../../../lib/collections/range-list.ts';
-import { RangeMap } from '../../../lib/collections/range-map.ts';
-import type { Range } from '../../../protocol/schemas.ts';
-import { previousGroupsMax, shardFragmentsMax, type Shard } from '../../../protocol/jobs/shard.ts';
+import type { EventId, GroupId, PeerId } from '../../../../lib/ids.ts';
+import { subtract, union, type RangeList } from '../../../../lib/collections/range-list.ts';
+import { RangeMap } from '../../../../lib/collections/range-map.ts';
+import type { Range } from '../../../../protocol/schemas.ts';
+import {
+  previousGroupsMax,
+  shardFragmentsMax,
+  type Shard,
+} from '../../../../protocol/jobs/shard.ts';
 import type { EventOfKind } from '../voting/part-results.ts';
 
 export class ShardLeases {

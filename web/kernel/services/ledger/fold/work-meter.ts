@@ -1,5 +1,5 @@
 // Adds up the processor time of a job's computed events.
-import { countItems } from '../../../lib/collections/range-list.ts';
+import { countItems } from '../../../../lib/collections/range-list.ts';
 import type { ComputedBody } from '../events/packed-events.ts';
 
 /** Items may get longer or shorter along the input, so each event fades out the earlier ones. */

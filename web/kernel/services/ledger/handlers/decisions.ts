@@ -4,8 +4,8 @@ import {
   batchesPerReplyMax,
   teamContributionsMax,
   type TeamContribution,
-} from '../../../protocol/contracts/ledger.ts';
-import type { VectorClock } from '../../../protocol/jobs/ledger-event.ts';
+} from '../../../../protocol/contracts/ledger.ts';
+import type { VectorClock } from '../../../../protocol/jobs/ledger-event.ts';
 import { batchEnd } from '../fold/append-chain.ts';
 import type { LedgerHandlerDeps, LedgerHandlers } from './handler-deps.ts';
 

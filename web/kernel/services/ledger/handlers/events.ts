@@ -1,8 +1,8 @@
 // Handles requests that write, receive and synchronise events.
-import { waitAtMost } from '../../../lib/async/wait-at-most.ts';
-import { IntervalClock } from '../../../lib/distributed/interval-clock.ts';
-import { FaultError, unwrap } from '../../../lib/outcome.ts';
-import type { Call } from '../../../service.ts';
+import { waitAtMost } from '../../../../lib/async/wait-at-most.ts';
+import { IntervalClock } from '../../../../lib/distributed/interval-clock.ts';
+import { FaultError, unwrap } from '../../../../lib/outcome.ts';
+import type { Call } from '../../../../platform/service.ts';
 import { milestonesOf } from '../milestones.ts';
 import {
   replyToClocks,

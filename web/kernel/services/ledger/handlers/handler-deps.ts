@@ -1,9 +1,9 @@
 // The components and helpers that the ledger service passes to its request handlers.
-import type { EventId, JobId, PeerId } from '../../../lib/ids.ts';
-import type { Outcome } from '../../../lib/outcome.ts';
-import type { ledgerContract } from '../../../protocol/contracts/ledger.ts';
-import type { SignedJob } from '../../../protocol/jobs/job-manifest.ts';
-import type { Call, Handlers, ServiceContext } from '../../../service.ts';
+import type { EventId, JobId, PeerId } from '../../../../lib/ids.ts';
+import type { Outcome } from '../../../../lib/outcome.ts';
+import type { ledgerContract } from '../../../../protocol/contracts/ledger.ts';
+import type { SignedJob } from '../../../../protocol/jobs/job-manifest.ts';
+import type { Call, Handlers, ServiceContext } from '../../../../platform/service.ts';
 import type { AntiEntropy } from '../sync/anti-entropy.ts';
 import type { LedgerStore } from '../storage/ledger-store.ts';
 import type { ShardBundleReader } from '../sharding/bundle-reader.ts';

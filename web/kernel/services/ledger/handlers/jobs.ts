@@ -1,12 +1,12 @@
 // Handles requests that create, list, find and replicate jobs.
-import { anySucceeds } from '../../../lib/async/any-succeeds.ts';
-import { waitAtMost } from '../../../lib/async/wait-at-most.ts';
-import type { JobId, PeerId } from '../../../lib/ids.ts';
-import { FaultError, unwrap, type Outcome } from '../../../lib/outcome.ts';
-import { jobsMax } from '../../../limits.ts';
-import { blocksContract } from '../../../protocol/contracts/blocks.ts';
-import type { JobManifest } from '../../../protocol/jobs/job-manifest.ts';
-import { isReleased } from '../../../protocol/objects/retention.ts';
+import { anySucceeds } from '../../../../lib/async/any-succeeds.ts';
+import { waitAtMost } from '../../../../lib/async/wait-at-most.ts';
+import type { JobId, PeerId } from '../../../../lib/ids.ts';
+import { FaultError, unwrap, type Outcome } from '../../../../lib/outcome.ts';
+import { jobsMax } from '../../../../protocol/limits.ts';
+import { blocksContract } from '../../../../protocol/contracts/blocks.ts';
+import type { JobManifest } from '../../../../protocol/jobs/job-manifest.ts';
+import { isReleased } from '../../../../protocol/objects/retention.ts';
 import { validateJob } from '../events/validation.ts';
 import { verifyJob, signJob } from '../events/signatures.ts';
 import type { LedgerHandlerDeps, LedgerHandlers } from './handler-deps.ts';

@@ -1,19 +1,24 @@
 // Serves the ledger's resources for sharded jobs (protocol/contracts/ledger-shards.ts).
-import type { GroupId, IdentityId, JobId, PeerId } from '../../../lib/ids.ts';
-import { IntervalClock } from '../../../lib/distributed/interval-clock.ts';
-import { FaultError, unwrap } from '../../../lib/outcome.ts';
-import { countItems, intersect, subtract } from '../../../lib/collections/range-list.ts';
-import type { RequestOf } from '../../../protocol/contract.ts';
+import type { GroupId, IdentityId, JobId, PeerId } from '../../../../lib/ids.ts';
+import { IntervalClock } from '../../../../lib/distributed/interval-clock.ts';
+import { FaultError, unwrap } from '../../../../lib/outcome.ts';
+import { countItems, intersect, subtract } from '../../../../lib/collections/range-list.ts';
+import type { RequestOf } from '../../../../protocol/contract.ts';
 import {
   freeSpansMax,
   type RootStatus,
   type shardOperations,
   type ShardStatus,
-} from '../../../protocol/contracts/ledger-shards.ts';
-import { ledgerContract } from '../../../protocol/contracts/ledger.ts';
-import type { VectorClock } from '../../../protocol/jobs/ledger-event.ts';
-import { previousGroupsMax, shardFragmentsMax } from '../../../protocol/jobs/shard.ts';
-import { WithBuffers, type Call, type Handlers, type ServiceContext } from '../../../service.ts';
+} from '../../../../protocol/contracts/ledger-shards.ts';
+import { ledgerContract } from '../../../../protocol/contracts/ledger.ts';
+import type { VectorClock } from '../../../../protocol/jobs/ledger-event.ts';
+import { previousGroupsMax, shardFragmentsMax } from '../../../../protocol/jobs/shard.ts';
+import {
+  WithBuffers,
+  type Call,
+  type Handlers,
+  type ServiceContext,
+} from '../../../../platform/service.ts';
 import { packBundleHeader, resultObjectsOf } from '../sharding/bundle-header.ts';
 import type { ShardBundleReader } from '../sharding/bundle-reader.ts';
 import type { LeaderElection } from '../replication/leader-election.ts';
@@ -23,7 +28,7 @@ import { spanRanges, undecidedIn, type JobRouter } from '../sharding/job-router.
 import type { LocalShard, LocalShards } from '../sharding/local-shards.ts';
 import type { LedgerMembers } from '../sync/member-broadcaster.ts';
 import { countedDeliveries, leaseChanges, readDelivery } from '../sharding/shard-history.ts';
-import { undecidedCount } from '../../../lib/jobs/item-counts.ts';
+import { undecidedCount } from '../../../../protocol/jobs/item-counts.ts';
 
 type Ledger = typeof ledgerContract;
 

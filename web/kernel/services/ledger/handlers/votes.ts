@@ -1,5 +1,5 @@
 // Handles queries about checked jobs: the status of donors, open votes and pending checks.
-import { checksPerReplyMax, donorRecordsMax } from '../../../protocol/jobs/votes.ts';
+import { checksPerReplyMax, donorRecordsMax } from '../../../../protocol/jobs/votes.ts';
 import { reliableDonors } from '../voting/reliable-donors.ts';
 import type { LedgerHandlerDeps, LedgerHandlers } from './handler-deps.ts';
 

@@ -1,11 +1,11 @@
 // Push-pull anti-entropy for one job between this tab and another group, by vector clocks (rule 9).
-import { GroupCaller } from '../../../group-caller.ts';
-import type { EventId, GroupId, JobId, PeerId } from '../../../lib/ids.ts';
-import { IntervalClock } from '../../../lib/distributed/interval-clock.ts';
-import { failure, success, type Outcome } from '../../../lib/outcome.ts';
-import { ledgerContract } from '../../../protocol/contracts/ledger.ts';
-import { trackerContract } from '../../../protocol/contracts/tracker.ts';
-import type { Bus } from '../../../service.ts';
+import { GroupCaller } from '../../../../platform/requests/group-caller.ts';
+import type { EventId, GroupId, JobId, PeerId } from '../../../../lib/ids.ts';
+import { IntervalClock } from '../../../../lib/distributed/interval-clock.ts';
+import { failure, success, type Outcome } from '../../../../lib/outcome.ts';
+import { ledgerContract } from '../../../../protocol/contracts/ledger.ts';
+import { trackerContract } from '../../../../protocol/contracts/tracker.ts';
+import type { Bus } from '../../../../platform/service.ts';
 import type { AntiEntropy } from '../sync/anti-entropy.ts';
 import type { LedgerStore } from '../storage/ledger-store.ts';
 import type { EventChunk } from '../events/event-table.ts';

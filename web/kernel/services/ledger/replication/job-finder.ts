@@ -1,17 +1,17 @@
 // Finds jobs in other groups through the tracker, and announces the jobs of this group there.
-import { waitAtMost } from '../../../lib/async/wait-at-most.ts';
-import type { GroupId, IdentityId, JobId } from '../../../lib/ids.ts';
-import { FaultError, failure, unwrap } from '../../../lib/outcome.ts';
+import { waitAtMost } from '../../../../lib/async/wait-at-most.ts';
+import type { GroupId, IdentityId, JobId } from '../../../../lib/ids.ts';
+import { FaultError, failure, unwrap } from '../../../../lib/outcome.ts';
 import {
   ledgerContract,
   foundJobsMax,
   type JobSelection,
-} from '../../../protocol/contracts/ledger.ts';
-import { trackerContract } from '../../../protocol/contracts/tracker.ts';
-import type { SignedJob } from '../../../protocol/jobs/job-manifest.ts';
-import { Timer } from '../../../runtime/timer.ts';
-import type { ServiceContext } from '../../../service.ts';
-import { storeNodeKey } from '../../../find-store-nodes.ts';
+} from '../../../../protocol/contracts/ledger.ts';
+import { trackerContract } from '../../../../protocol/contracts/tracker.ts';
+import type { SignedJob } from '../../../../protocol/jobs/job-manifest.ts';
+import { Timer } from '../../../../platform/runtime/timer.ts';
+import type { ServiceContext } from '../../../../platform/service.ts';
+import { storeNodeKey } from '../../../../platform/requests/find-store-nodes.ts';
 import type { LedgerStore } from '../storage/ledger-store.ts';
 import { jobTrackerKey, type GroupSync } from './group-sync.ts';
 import type { JobLog } from '../storage/job-log.ts';
@@ -20,8 +20,8 @@ import type { JobRoles } from '../job-roles.ts';
 import { verifyJob, type VerifiedJob } from '../events/signatures.ts';
 import { ArchivedJob, type HeldJob } from '../storage/archived-job.ts';
 import type { LedgerMembers } from '../sync/member-broadcaster.ts';
-import { archiveAfterMs } from '../../../limits.ts';
-import { jobExpiredReason } from '../../../protocol/objects/retention.ts';
+import { archiveAfterMs } from '../../../../protocol/limits.ts';
+import { jobExpiredReason } from '../../../../protocol/objects/retention.ts';
 
 const timeoutMs = 10_000;
 /** After this long a job opens with the events that have arrived so far. */

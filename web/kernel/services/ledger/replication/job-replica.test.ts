@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
-import type { GroupId } from '../../../lib/ids.ts';
-import { failure } from '../../../lib/outcome.ts';
-import type { EventBody } from '../../../protocol/jobs/ledger-event.ts';
+import type { GroupId } from '../../../../lib/ids.ts';
+import { failure } from '../../../../lib/outcome.ts';
+import type { EventBody } from '../../../../protocol/jobs/ledger-event.ts';
 import {
   eventOf,
   manifestOf,

@@ -4,21 +4,21 @@
 //   home      pushes to its standbys, replaces those that are silent, and looks for a rival home after a partition
 //   standby   polls the home, and takes over after a timeout that grows with its rank
 //   follower  polls the home, and takes over after all standbys; a store node follows every job
-import { backoffMs } from '../../../lib/async/backoff.ts';
-import type { GroupId } from '../../../lib/ids.ts';
-import { rankByRendezvous } from '../../../lib/distributed/rendezvous-hashing.ts';
-import { ackStoresMin, takeoverAfterMs } from '../../../limits.ts';
-import type { ledgerContract } from '../../../protocol/contracts/ledger.ts';
-import { trackerContract } from '../../../protocol/contracts/tracker.ts';
-import { standbysMax } from '../../../protocol/jobs/shard.ts';
-import type { ServiceContext } from '../../../service.ts';
+import { backoffMs } from '../../../../lib/async/backoff.ts';
+import type { GroupId } from '../../../../lib/ids.ts';
+import { rankByRendezvous } from '../../../../lib/distributed/rendezvous-hashing.ts';
+import { ackStoresMin, takeoverAfterMs } from '../../../../protocol/limits.ts';
+import type { ledgerContract } from '../../../../protocol/contracts/ledger.ts';
+import { trackerContract } from '../../../../protocol/contracts/tracker.ts';
+import { standbysMax } from '../../../../protocol/jobs/shard.ts';
+import type { ServiceContext } from '../../../../platform/service.ts';
 import { jobTrackerKey, type GroupSync } from './group-sync.ts';
 import type { JobLog } from '../storage/job-log.ts';
 import type { LedgerMembers } from '../sync/member-broadcaster.ts';
 import type { JobRoles } from '../job-roles.ts';
 import type { EventWriter } from '../storage/event-writer.ts';
-import { isShardable } from '../../../formats/job-rules.ts';
-import { undecidedCount } from '../../../lib/jobs/item-counts.ts';
+import { isShardable } from '../../../../protocol/formats/job-rules.ts';
+import { undecidedCount } from '../../../../protocol/jobs/item-counts.ts';
 
 const pollMs = 1_000;
 const idlePollMs = 5_000;

@@ -1,8 +1,8 @@
 // Elects the member that acts for the group (rule 8). Two concurrent leaders only waste work.
-import { peerBelongsTo, type PeerId } from '../../../lib/ids.ts';
-import { rankByRendezvous } from '../../../lib/distributed/rendezvous-hashing.ts';
-import { directActorsMax } from '../../../limits.ts';
-import type { Bus } from '../../../service.ts';
+import { peerBelongsTo, type PeerId } from '../../../../lib/ids.ts';
+import { rankByRendezvous } from '../../../../lib/distributed/rendezvous-hashing.ts';
+import { directActorsMax } from '../../../../protocol/limits.ts';
+import type { Bus } from '../../../../platform/service.ts';
 import type { JobLog } from '../storage/job-log.ts';
 import type { LedgerMembers } from '../sync/member-broadcaster.ts';
 

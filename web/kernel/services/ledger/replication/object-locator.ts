@@ -1,9 +1,9 @@
 // Gives the blocks service location hints for a job's objects: its homes, and the groups that
 // announce the job.
-import type { GroupId, ObjectId } from '../../../lib/ids.ts';
-import { blocksContract, locationsPerUpdateMax } from '../../../protocol/contracts/blocks.ts';
-import type { DecidedSpan, ledgerContract } from '../../../protocol/contracts/ledger.ts';
-import type { ServiceContext } from '../../../service.ts';
+import type { GroupId, ObjectId } from '../../../../lib/ids.ts';
+import { blocksContract, locationsPerUpdateMax } from '../../../../protocol/contracts/blocks.ts';
+import type { DecidedSpan, ledgerContract } from '../../../../protocol/contracts/ledger.ts';
+import type { ServiceContext } from '../../../../platform/service.ts';
 import { resultObjectsOf } from '../sharding/bundle-header.ts';
 import { jobTrackerKey, type GroupSync } from './group-sync.ts';
 import type { JobLog } from '../storage/job-log.ts';

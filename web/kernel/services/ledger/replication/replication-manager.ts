@@ -1,12 +1,12 @@
 // Decides which jobs this tab replicates between groups, and drives their replicas.
-import type { GroupId } from '../../../lib/ids.ts';
-import { Timer } from '../../../runtime/timer.ts';
+import type { GroupId } from '../../../../lib/ids.ts';
+import { Timer } from '../../../../platform/runtime/timer.ts';
 import type { LedgerStore } from '../storage/ledger-store.ts';
 import type { LeaderElection } from './leader-election.ts';
 import type { JobLog } from '../storage/job-log.ts';
 import type { SyncStatuses } from './sync-statuses.ts';
 import { JobReplica, type ReplicaDeps } from './job-replica.ts';
-import { isShardable } from '../../../formats/job-rules.ts';
+import { isShardable } from '../../../../protocol/formats/job-rules.ts';
 
 const tickMs = 500;
 const replicasAtFullPace = 20;

@@ -1,5 +1,5 @@
 // Formats how this group's copy of a job compares with a neighbour's, for the Network page.
-import type { ClockRelationOfJob } from '../../../protocol/contracts/ledger.ts';
+import type { ClockRelationOfJob } from '../../../../protocol/contracts/ledger.ts';
 
 /** `nowMs` is in ms since 1970. */
 export function formatSyncStatus(

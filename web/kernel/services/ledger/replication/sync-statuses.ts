@@ -1,10 +1,10 @@
 // Records how this tab's copy of each job compares with other groups' copies, for the Network page.
-import { evictOldest } from '../../../lib/collections/evict-oldest.ts';
-import type { GroupId, JobId } from '../../../lib/ids.ts';
-import type { IntervalClock } from '../../../lib/distributed/interval-clock.ts';
-import { groupNameOf } from '../../../lib/identity/generated-names.ts';
-import type { Clock } from '../../../platform.ts';
-import { relationsMax, type ClockRelationOfJob } from '../../../protocol/contracts/ledger.ts';
+import { evictOldest } from '../../../../lib/collections/evict-oldest.ts';
+import type { GroupId, JobId } from '../../../../lib/ids.ts';
+import type { IntervalClock } from '../../../../lib/distributed/interval-clock.ts';
+import { groupNameOf } from '../../../../lib/identity/generated-names.ts';
+import type { Clock } from '../../../../platform/ports.ts';
+import { relationsMax, type ClockRelationOfJob } from '../../../../protocol/contracts/ledger.ts';
 import type { JobLog } from '../storage/job-log.ts';
 import { formatSyncStatus } from './sync-status-message.ts';
 

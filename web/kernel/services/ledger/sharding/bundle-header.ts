@@ -1,16 +1,20 @@
 // Packs and verifies a bundle's header: the signed events that decide its items. Every reader
 // verifies and folds them, and trusts no summary.
 import * as v from 'valibot';
-import { parse } from '../../../lib/encoding/fast-validate.ts';
-import { intersect, subtract, union } from '../../../lib/collections/range-list.ts';
-import { decodeWire, encodeWire } from '../../../lib/encoding/wire-codec.ts';
-import { eventsPerExchangeMax, eventsPerJobMax, exchangeBytesMax } from '../../../limits.ts';
-import { exportedSpansMax } from '../../../protocol/contracts/ledger-shards.ts';
-import type { DecidedSpan } from '../../../protocol/contracts/ledger.ts';
-import { signedEventSchema } from '../../../protocol/jobs/ledger-event.ts';
-import { isVoted } from '../../../protocol/jobs/job-manifest.ts';
-import { bytes, listOf, type Range } from '../../../protocol/schemas.ts';
-import { shardRangesMax, type ShardScope } from '../../../protocol/jobs/shard.ts';
+import { parse } from '../../../../lib/encoding/fast-validate.ts';
+import { intersect, subtract, union } from '../../../../lib/collections/range-list.ts';
+import { decodeWire, encodeWire } from '../../../../lib/encoding/wire-codec.ts';
+import {
+  eventsPerExchangeMax,
+  eventsPerJobMax,
+  exchangeBytesMax,
+} from '../../../../protocol/limits.ts';
+import { exportedSpansMax } from '../../../../protocol/contracts/ledger-shards.ts';
+import type { DecidedSpan } from '../../../../protocol/contracts/ledger.ts';
+import { signedEventSchema } from '../../../../protocol/jobs/ledger-event.ts';
+import { isVoted } from '../../../../protocol/jobs/job-manifest.ts';
+import { bytes, listOf, type Range } from '../../../../protocol/schemas.ts';
+import { shardRangesMax, type ShardScope } from '../../../../protocol/jobs/shard.ts';
 import { validateEvent } from '../events/validation.ts';
 import { chunksOf } from '../sync/clock-exchange.ts';
 import type { JobLog } from '../storage/job-log.ts';
@@ -23,7 +27,7 @@ import {
   type LedgerCrypto,
   type VerifiedJob,
 } from '../events/signatures.ts';
-import { decodeEvent } from '../../../formats/signed-event.ts';
+import { decodeEvent } from '../../../../protocol/formats/signed-event.ts';
 
 const headerSchema = v.strictObject({
   v: v.literal(1),

@@ -3,22 +3,22 @@
 //
 // Running shards are never read; they deliver early instead. There is thus one read path, and a
 // second group is asked for a copy before any reader sees a result.
-import { evictOldest } from '../../../lib/collections/evict-oldest.ts';
-import type { IdentityId, ObjectId } from '../../../lib/ids.ts';
-import { failure, success, type Outcome } from '../../../lib/outcome.ts';
-import { countItems, intersect, subtract } from '../../../lib/collections/range-list.ts';
-import type { Platform } from '../../../platform.ts';
-import { blocksContract } from '../../../protocol/contracts/blocks.ts';
-import type { ReplyOf } from '../../../protocol/contract.ts';
-import type { DecidedSpan, ledgerContract } from '../../../protocol/contracts/ledger.ts';
-import type { Range } from '../../../protocol/schemas.ts';
-import { shardRangesMax, type Delivery } from '../../../protocol/jobs/shard.ts';
-import type { Bus } from '../../../service.ts';
+import { evictOldest } from '../../../../lib/collections/evict-oldest.ts';
+import type { IdentityId, ObjectId } from '../../../../lib/ids.ts';
+import { failure, success, type Outcome } from '../../../../lib/outcome.ts';
+import { countItems, intersect, subtract } from '../../../../lib/collections/range-list.ts';
+import type { Platform } from '../../../../platform/ports.ts';
+import { blocksContract } from '../../../../protocol/contracts/blocks.ts';
+import type { ReplyOf } from '../../../../protocol/contract.ts';
+import type { DecidedSpan, ledgerContract } from '../../../../protocol/contracts/ledger.ts';
+import type { Range } from '../../../../protocol/schemas.ts';
+import { shardRangesMax, type Delivery } from '../../../../protocol/jobs/shard.ts';
+import type { Bus } from '../../../../platform/service.ts';
 import { decidedSpansIn, verifyBundleHeader, resultObjectsOf } from './bundle-header.ts';
 import type { JobLog } from '../storage/job-log.ts';
 import { spanRanges } from './job-router.ts';
 import type { ComputedBody } from '../events/packed-events.ts';
-import { votesByItem } from '../../../formats/job-rules.ts';
+import { votesByItem } from '../../../../protocol/formats/job-rules.ts';
 
 const cachedBundlesMax = 32;
 const readAhead = 6;

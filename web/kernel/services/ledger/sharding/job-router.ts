@@ -1,7 +1,7 @@
 // Presents a job's root ledger and its shards in this group as one job. Only the ledger maps items
 // to shards. Queue, scheduler and executor know the job by the same id in every shard, so
 // sandboxes, seeds, checkpoints and a donor's choices carry over.
-import type { IdentityId } from '../../../lib/ids.ts';
+import type { IdentityId } from '../../../../lib/ids.ts';
 import {
   countItems,
   hull,
@@ -9,31 +9,31 @@ import {
   overlap,
   subtract,
   union,
-} from '../../../lib/collections/range-list.ts';
-import { uncovered } from '../../../lib/collections/uncovered-ranges.ts';
+} from '../../../../lib/collections/range-list.ts';
+import { uncovered } from '../../../../lib/collections/uncovered-ranges.ts';
 import {
   directActorsMax,
   directEventsMax,
   eventsPerJobMax,
   manifestsMax,
-} from '../../../limits.ts';
+} from '../../../../protocol/limits.ts';
 import type {
   DecidedSpan,
   DonorTally,
   JobSummary,
   LookupScope,
-} from '../../../protocol/contracts/ledger.ts';
-import type { EventBody } from '../../../protocol/jobs/ledger-event.ts';
-import { isAudited, isVoted, quorumOf } from '../../../protocol/jobs/job-manifest.ts';
-import type { Range } from '../../../protocol/schemas.ts';
+} from '../../../../protocol/contracts/ledger.ts';
+import type { EventBody } from '../../../../protocol/jobs/ledger-event.ts';
+import { isAudited, isVoted, quorumOf } from '../../../../protocol/jobs/job-manifest.ts';
+import type { Range } from '../../../../protocol/schemas.ts';
 import { DonorTallies } from '../fold/donor-tallies.ts';
 import type { UndecidedSpan } from '../fold/fold-types.ts';
 import type { JobLog } from '../storage/job-log.ts';
 import type { LocalShard, LocalShards } from './local-shards.ts';
 import type { ComputedBody } from '../events/packed-events.ts';
 import type { JobRoles } from '../job-roles.ts';
-import { isShardable } from '../../../formats/job-rules.ts';
-import { undecidedCount } from '../../../lib/jobs/item-counts.ts';
+import { isShardable } from '../../../../protocol/formats/job-rules.ts';
+import { undecidedCount } from '../../../../protocol/jobs/item-counts.ts';
 
 type PartPosition = Pick<ComputedBody, 'batch' | 'range' | 'round'>;
 

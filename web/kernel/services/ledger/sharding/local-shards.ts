@@ -4,24 +4,24 @@ import {
   convictedBy,
   sumEvidence,
   type Evidence,
-} from '../../../lib/verification/liar-evidence.ts';
-import { evictOldest } from '../../../lib/collections/evict-oldest.ts';
-import type { GroupId, IdentityId, JobId } from '../../../lib/ids.ts';
-import { countItems, intersect } from '../../../lib/collections/range-list.ts';
-import { encodeWire } from '../../../lib/encoding/wire-codec.ts';
-import type { Platform } from '../../../platform.ts';
-import { blocksContract, objectsDroppedMax } from '../../../protocol/contracts/blocks.ts';
-import { reportsMax } from '../../../protocol/contracts/shards.ts';
-import { type Shard } from '../../../protocol/jobs/shard.ts';
-import type { Bus } from '../../../service.ts';
+} from '../../../../protocol/verification/liar-evidence.ts';
+import { evictOldest } from '../../../../lib/collections/evict-oldest.ts';
+import type { GroupId, IdentityId, JobId } from '../../../../lib/ids.ts';
+import { countItems, intersect } from '../../../../lib/collections/range-list.ts';
+import { encodeWire } from '../../../../lib/encoding/wire-codec.ts';
+import type { Platform } from '../../../../platform/ports.ts';
+import { blocksContract, objectsDroppedMax } from '../../../../protocol/contracts/blocks.ts';
+import { reportsMax } from '../../../../protocol/contracts/shards.ts';
+import { type Shard } from '../../../../protocol/jobs/shard.ts';
+import type { Bus } from '../../../../platform/service.ts';
 import type { LedgerStore } from '../storage/ledger-store.ts';
 import type { JobLog } from '../storage/job-log.ts';
 import type { JobRoles } from '../job-roles.ts';
 import { createShardLog, shardId } from './shard-log.ts';
 import { loadEvents } from '../storage/load-ledger.ts';
-import { isShardable } from '../../../formats/job-rules.ts';
-import { decodeStoredShard } from '../../../formats/stored-shard.ts';
-import { takesDeliveries } from '../../../lib/jobs/terminal-states.ts';
+import { isShardable } from '../../../../protocol/formats/job-rules.ts';
+import { decodeStoredShard } from '../../../../protocol/formats/stored-shard.ts';
+import { takesDeliveries } from '../../../../protocol/jobs/terminal-states.ts';
 
 const prefix = 'shard/';
 const tombstonesMax = 1_024;

@@ -1,12 +1,12 @@
 // Read-only views of a root ledger's leases and deliveries, for the coordinator, and for
 // statements, overviews and timelines.
-import type { EventId } from '../../../lib/ids.ts';
-import { FaultError, unwrap } from '../../../lib/outcome.ts';
-import { intersect, subtract, union } from '../../../lib/collections/range-list.ts';
-import type { ReplyOf } from '../../../protocol/contract.ts';
-import type { LeaseChange } from '../../../protocol/contracts/ledger-shards.ts';
-import type { CountedDelivery, ledgerContract } from '../../../protocol/contracts/ledger.ts';
-import type { Range } from '../../../protocol/schemas.ts';
+import type { EventId } from '../../../../lib/ids.ts';
+import { FaultError, unwrap } from '../../../../lib/outcome.ts';
+import { intersect, subtract, union } from '../../../../lib/collections/range-list.ts';
+import type { ReplyOf } from '../../../../protocol/contract.ts';
+import type { LeaseChange } from '../../../../protocol/contracts/ledger-shards.ts';
+import type { CountedDelivery, ledgerContract } from '../../../../protocol/contracts/ledger.ts';
+import type { Range } from '../../../../protocol/schemas.ts';
 import { decidedSpansIn } from './bundle-header.ts';
 import { deliveryOf, type ShardBundleReader } from './bundle-reader.ts';
 import type { JobLog } from '../storage/job-log.ts';

@@ -1,10 +1,10 @@
 // The ledger of one shard: the events of a few items of a job, with a clock and limits of its own.
 import { sha256 } from '@noble/hashes/sha2.js';
-import { hexOf } from '../../../lib/bytes/bytes.ts';
-import { jobId, type EventId, type JobId } from '../../../lib/ids.ts';
-import { hull } from '../../../lib/collections/range-list.ts';
-import { encodeWire } from '../../../lib/encoding/wire-codec.ts';
-import type { ShardScope } from '../../../protocol/jobs/shard.ts';
+import { hexOf } from '../../../../lib/bytes/bytes.ts';
+import { jobId, type EventId, type JobId } from '../../../../lib/ids.ts';
+import { hull } from '../../../../lib/collections/range-list.ts';
+import { encodeWire } from '../../../../lib/encoding/wire-codec.ts';
+import type { ShardScope } from '../../../../protocol/jobs/shard.ts';
 import { JobLog } from '../storage/job-log.ts';
 import type { VerifiedJob } from '../events/signatures.ts';
 

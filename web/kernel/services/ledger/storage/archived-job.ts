@@ -2,15 +2,20 @@
 // and expiry. It is stored too, so that a tab starts without reading the log. A job whose record is
 // missing or damaged is simply loaded.
 import * as v from 'valibot';
-import { bytesOfHex } from '../../../lib/bytes/bytes.ts';
-import { decodeWire, encodeWire } from '../../../lib/encoding/wire-codec.ts';
-import type { IdentityId, JobId } from '../../../lib/ids.ts';
-import type { Storage, WriteOp } from '../../../platform.ts';
-import { jobStates } from '../../../protocol/contracts/ledger.ts';
-import { jobManifestSchema } from '../../../protocol/jobs/job-manifest.ts';
-import { clockSchema } from '../../../protocol/jobs/ledger-event.ts';
-import type { RetentionRecord } from '../../../protocol/objects/retention-record.ts';
-import { hashSchema, identityIdSchema, jobIdSchema, natural } from '../../../protocol/schemas.ts';
+import { bytesOfHex } from '../../../../lib/bytes/bytes.ts';
+import { decodeWire, encodeWire } from '../../../../lib/encoding/wire-codec.ts';
+import type { IdentityId, JobId } from '../../../../lib/ids.ts';
+import type { Storage, WriteOp } from '../../../../platform/ports.ts';
+import { jobStates } from '../../../../protocol/contracts/ledger.ts';
+import { jobManifestSchema } from '../../../../protocol/jobs/job-manifest.ts';
+import { clockSchema } from '../../../../protocol/jobs/ledger-event.ts';
+import type { RetentionRecord } from '../../../../protocol/objects/retention-record.ts';
+import {
+  hashSchema,
+  identityIdSchema,
+  jobIdSchema,
+  natural,
+} from '../../../../protocol/schemas.ts';
 import type { ExchangeEntry, JobLog } from './job-log.ts';
 
 const prefix = 'archive/';

@@ -1,5 +1,5 @@
 // Deletes what the ledger no longer needs. A failure only wastes space, so it is just a warning.
-import type { Platform, WriteOp } from '../../../platform.ts';
+import type { Platform, WriteOp } from '../../../../platform/ports.ts';
 
 export async function deleteObsolete(platform: Platform, ops: readonly WriteOp[]): Promise<void> {
   const written = await platform.storage.write(ops);

@@ -2,13 +2,17 @@
 import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
 import { describe, expect, it } from 'vitest';
-import { IntervalClock } from '../../../lib/distributed/interval-clock.ts';
-import { unwrap } from '../../../lib/outcome.ts';
-import { decodeWire, encodeWire } from '../../../lib/encoding/wire-codec.ts';
-import { eventsPerSnapshotMax } from '../../../limits.ts';
-import { memoryStorage } from '../../../memory-storage.ts';
-import type { Platform, Storage } from '../../../platform.ts';
-import type { EventBody, LedgerEvent, SignedEvent } from '../../../protocol/jobs/ledger-event.ts';
+import { IntervalClock } from '../../../../lib/distributed/interval-clock.ts';
+import { unwrap } from '../../../../lib/outcome.ts';
+import { decodeWire, encodeWire } from '../../../../lib/encoding/wire-codec.ts';
+import { eventsPerSnapshotMax } from '../../../../protocol/limits.ts';
+import { memoryStorage } from '../../../../platform/memory-storage.ts';
+import type { Platform, Storage } from '../../../../platform/ports.ts';
+import type {
+  EventBody,
+  LedgerEvent,
+  SignedEvent,
+} from '../../../../protocol/jobs/ledger-event.ts';
 import {
   computed,
   hexNumber,
@@ -24,7 +28,7 @@ import { LedgerStore } from './ledger-store.ts';
 import { missingChunks } from '../sync/clock-exchange.ts';
 import { JobLog } from './job-log.ts';
 import { idOfEvent, signEvent, signJob, type VerifiedEvent } from '../events/signatures.ts';
-import { decodeEvent } from '../../../formats/signed-event.ts';
+import { decodeEvent } from '../../../../protocol/formats/signed-event.ts';
 
 const parts = 8 * eventsPerSnapshotMax;
 const itemsEach = 20;

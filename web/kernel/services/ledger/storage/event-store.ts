@@ -1,13 +1,13 @@
 // Verifies, writes and folds the events of the jobs in the index. Nothing is folded or acknowledged
 // before it is durable, except the work of transient jobs.
-import { countItems } from '../../../lib/collections/range-list.ts';
-import type { EventId, IdentityId, PeerId } from '../../../lib/ids.ts';
-import { failure, success, type Outcome } from '../../../lib/outcome.ts';
-import { encodeWire } from '../../../lib/encoding/wire-codec.ts';
-import { eventsPerExchangeMax } from '../../../limits.ts';
-import type { Platform, WriteOp } from '../../../platform.ts';
-import { isTransientEvent, type SignedEvent } from '../../../protocol/jobs/ledger-event.ts';
-import type { Range } from '../../../protocol/schemas.ts';
+import { countItems } from '../../../../lib/collections/range-list.ts';
+import type { EventId, IdentityId, PeerId } from '../../../../lib/ids.ts';
+import { failure, success, type Outcome } from '../../../../lib/outcome.ts';
+import { encodeWire } from '../../../../lib/encoding/wire-codec.ts';
+import { eventsPerExchangeMax } from '../../../../protocol/limits.ts';
+import type { Platform, WriteOp } from '../../../../platform/ports.ts';
+import { isTransientEvent, type SignedEvent } from '../../../../protocol/jobs/ledger-event.ts';
+import type { Range } from '../../../../protocol/schemas.ts';
 import { validateEvent } from '../events/validation.ts';
 import type { EventChunk } from '../events/event-table.ts';
 import type { JobLog } from './job-log.ts';
@@ -15,7 +15,7 @@ import { unpackEvents } from '../events/packed-events.ts';
 import { nextVictim, type Shortage } from './ledger-quotas.ts';
 import { eventKey, type StoredChunk } from './load-ledger.ts';
 import { verifyEventSignature, idOfEvent, type VerifiedEvent } from '../events/signatures.ts';
-import { decodeEvent } from '../../../formats/signed-event.ts';
+import { decodeEvent } from '../../../../protocol/formats/signed-event.ts';
 import { ArchivedJob, type HeldJob } from './archived-job.ts';
 import { deleteObsolete } from './delete-obsolete.ts';
 import type { JobIndex } from './job-index.ts';

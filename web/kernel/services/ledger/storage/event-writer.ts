@@ -1,12 +1,16 @@
 // Writes this tab's own events: numbers them for each job, makes them durable, then broadcasts
 // them. Small parts commit often, so events requested during a write are signed, written and
 // sent as the next batch (group commit).
-import type { EventId, JobId } from '../../../lib/ids.ts';
-import { failure, success, type Outcome } from '../../../lib/outcome.ts';
-import { batchesInFlightMax, eventsPerBatchMax, exchangeBytesMax } from '../../../limits.ts';
-import type { Platform } from '../../../platform.ts';
-import type { EventBody } from '../../../protocol/jobs/ledger-event.ts';
-import type { Self } from '../../../service.ts';
+import type { EventId, JobId } from '../../../../lib/ids.ts';
+import { failure, success, type Outcome } from '../../../../lib/outcome.ts';
+import {
+  batchesInFlightMax,
+  eventsPerBatchMax,
+  exchangeBytesMax,
+} from '../../../../protocol/limits.ts';
+import type { Platform } from '../../../../platform/ports.ts';
+import type { EventBody } from '../../../../protocol/jobs/ledger-event.ts';
+import type { Self } from '../../../../platform/service.ts';
 import type { LedgerStore } from './ledger-store.ts';
 import { validateEvent } from '../events/validation.ts';
 import type { EventChunk } from '../events/event-table.ts';

@@ -1,8 +1,8 @@
 // The jobs that expired here last, so that a later reader learns what became of them.
 import * as v from 'valibot';
-import type { JobId } from '../../../lib/ids.ts';
-import type { Storage } from '../../../platform.ts';
-import { jobIdSchema } from '../../../protocol/schemas.ts';
+import type { JobId } from '../../../../lib/ids.ts';
+import type { Storage } from '../../../../platform/ports.ts';
+import { jobIdSchema } from '../../../../protocol/schemas.ts';
 
 const key = 'expired-jobs';
 const rememberedMax = 2_000;

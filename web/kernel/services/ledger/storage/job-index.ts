@@ -1,10 +1,10 @@
 // The jobs that this tab holds, with the digests and quotas that every change keeps in step.
-import { hexOf } from '../../../lib/bytes/bytes.ts';
-import type { JobId } from '../../../lib/ids.ts';
+import { hexOf } from '../../../../lib/bytes/bytes.ts';
+import type { JobId } from '../../../../lib/ids.ts';
 import { JobLog, xorInto } from './job-log.ts';
 import { LedgerQuotas } from './ledger-quotas.ts';
 import type { HeldJob } from './archived-job.ts';
-import type { JobSelection } from '../../../protocol/contracts/ledger.ts';
+import type { JobSelection } from '../../../../protocol/contracts/ledger.ts';
 
 export class JobIndex {
   readonly quotas = new LedgerQuotas();

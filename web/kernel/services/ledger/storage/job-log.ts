@@ -1,8 +1,8 @@
 // One job's log in memory: its events, their vector clock and digest, and the fold.
-import { assert } from '../../../lib/assert.ts';
-import { bytesOfHex, hexOf } from '../../../lib/bytes/bytes.ts';
-import type { EventId, IdentityId, JobId, ObjectId, PeerId } from '../../../lib/ids.ts';
-import { IntervalClock } from '../../../lib/distributed/interval-clock.ts';
+import { assert } from '../../../../lib/assert.ts';
+import { bytesOfHex, hexOf } from '../../../../lib/bytes/bytes.ts';
+import type { EventId, IdentityId, JobId, ObjectId, PeerId } from '../../../../lib/ids.ts';
+import { IntervalClock } from '../../../../lib/distributed/interval-clock.ts';
 import {
   actorsPerIdentityMax,
   actorsPerJobMax,
@@ -11,18 +11,18 @@ import {
   eventsPerIdentityMax,
   eventsPerJobMax,
   settingsPerJobMax,
-} from '../../../limits.ts';
+} from '../../../../protocol/limits.ts';
 import type {
   EventBody,
   LedgerEvent,
   SignedEvent,
   VectorClock,
-} from '../../../protocol/jobs/ledger-event.ts';
+} from '../../../../protocol/jobs/ledger-event.ts';
 import {
   sharedFilesOf,
   type JobManifest,
   type SignedJob,
-} from '../../../protocol/jobs/job-manifest.ts';
+} from '../../../../protocol/jobs/job-manifest.ts';
 import { EventTable, type EventChunk } from '../events/event-table.ts';
 import type { DecisionChanges } from '../fold/decision-changes.ts';
 import { JobFold } from '../fold/job-fold.ts';
@@ -34,9 +34,9 @@ import {
   partsPerReplyMax,
   type ComputedPart,
   type JobSummary,
-} from '../../../protocol/contracts/ledger.ts';
-import type { RetentionRecord } from '../../../protocol/objects/retention-record.ts';
-import { isReleased } from '../../../protocol/objects/retention.ts';
+} from '../../../../protocol/contracts/ledger.ts';
+import type { RetentionRecord } from '../../../../protocol/objects/retention-record.ts';
+import { isReleased } from '../../../../protocol/objects/retention.ts';
 import { batchEnd } from '../fold/append-chain.ts';
 
 export interface ExchangeEntry {

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { eventBytesMax, ledgerBytesPerIdentityMax } from '../../../limits.ts';
+import { eventBytesMax, ledgerBytesPerIdentityMax } from '../../../../protocol/limits.ts';
 import { someIdentity } from '../../../testing/fake-jobs.ts';
 import { LedgerQuotas } from './ledger-quotas.ts';
 

@@ -1,19 +1,19 @@
 // Counts the jobs and event bytes in this tab's ledger, so that no single identity can fill it, and
 // chooses the jobs that make room.
-import type { IdentityId, JobId } from '../../../lib/ids.ts';
+import type { IdentityId, JobId } from '../../../../lib/ids.ts';
 import {
   jobsMax,
   jobsPerIdentityMax,
   ledgerBytesMax,
   ledgerBytesPerIdentityMax,
-} from '../../../limits.ts';
-import { ledgerFullMessage, tooManyJobsMessage } from '../../../protocol/jobs/quota-messages.ts';
+} from '../../../../protocol/limits.ts';
+import { ledgerFullMessage, tooManyJobsMessage } from '../../../../protocol/jobs/quota-messages.ts';
 import {
   evictionOrder,
   overdueSinceOf,
   retentionOf,
   type Retention,
-} from '../../../protocol/objects/retention.ts';
+} from '../../../../protocol/objects/retention.ts';
 import type { JobLog } from './job-log.ts';
 import type { HeldJob } from './archived-job.ts';
 

@@ -1,27 +1,27 @@
 // The life of a job in this tab's ledger: admission, archiving, removal and expiry. Finished jobs
 // that nobody uses are archived: their logs leave memory, and `open` reads them again.
-import { evictOldest } from '../../../lib/collections/evict-oldest.ts';
-import type { IdentityId, JobId } from '../../../lib/ids.ts';
-import { failure, success, type FaultSubcode, type Outcome } from '../../../lib/outcome.ts';
-import { encodeWire } from '../../../lib/encoding/wire-codec.ts';
+import { evictOldest } from '../../../../lib/collections/evict-oldest.ts';
+import type { IdentityId, JobId } from '../../../../lib/ids.ts';
+import { failure, success, type FaultSubcode, type Outcome } from '../../../../lib/outcome.ts';
+import { encodeWire } from '../../../../lib/encoding/wire-codec.ts';
 import {
   archiveAfterMs,
   jobsMax,
   jobsInFlightPerIdentityMax,
   recentJobsMax,
-} from '../../../limits.ts';
-import type { Platform, WriteOp } from '../../../platform.ts';
-import type { SignedJob } from '../../../protocol/jobs/job-manifest.ts';
-import { tooManyActiveJobsMessage } from '../../../protocol/jobs/quota-messages.ts';
-import { nothingDenied, type Denied } from '../../../protocol/operator/deny-list.ts';
-import { noRestrictions, type Restrictions } from '../../../protocol/operator/restrictions.ts';
+} from '../../../../protocol/limits.ts';
+import type { Platform, WriteOp } from '../../../../platform/ports.ts';
+import type { SignedJob } from '../../../../protocol/jobs/job-manifest.ts';
+import { tooManyActiveJobsMessage } from '../../../../protocol/jobs/quota-messages.ts';
+import { nothingDenied, type Denied } from '../../../../protocol/operator/deny-list.ts';
+import { noRestrictions, type Restrictions } from '../../../../protocol/operator/restrictions.ts';
 import { jobDeletedReason, validateJob } from '../events/validation.ts';
 import { JobLog } from './job-log.ts';
 import { makesRoom, nextVictim, retentionOfJob, type Candidate } from './ledger-quotas.ts';
 import { eventKey, loadJob, loadLedger, type StoredJob } from './load-ledger.ts';
 import { verifyJob, type VerifiedJob } from '../events/signatures.ts';
-import type { RetentionRecord } from '../../../protocol/objects/retention-record.ts';
-import { isEvictable, jobExpiredReason } from '../../../protocol/objects/retention.ts';
+import type { RetentionRecord } from '../../../../protocol/objects/retention-record.ts';
+import { isEvictable, jobExpiredReason } from '../../../../protocol/objects/retention.ts';
 import { ExpiredJobs } from './expired-jobs.ts';
 import { deleteObsolete } from './delete-obsolete.ts';
 import { JobIndex } from './job-index.ts';

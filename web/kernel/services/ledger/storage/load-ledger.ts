@@ -1,13 +1,13 @@
 // Loads the ledger from storage at startup. Everything was verified on arrival, so only hashes are
 // checked again, to detect disk corruption.
 import * as v from 'valibot';
-import { hexOf } from '../../../lib/bytes/bytes.ts';
-import type { JobId } from '../../../lib/ids.ts';
-import { success, type Outcome } from '../../../lib/outcome.ts';
-import { decodeWire } from '../../../lib/encoding/wire-codec.ts';
-import type { Platform } from '../../../platform.ts';
-import { signedEventSchema } from '../../../protocol/jobs/ledger-event.ts';
-import { signedJobSchema } from '../../../protocol/jobs/job-manifest.ts';
+import { hexOf } from '../../../../lib/bytes/bytes.ts';
+import type { JobId } from '../../../../lib/ids.ts';
+import { success, type Outcome } from '../../../../lib/outcome.ts';
+import { decodeWire } from '../../../../lib/encoding/wire-codec.ts';
+import type { Platform } from '../../../../platform/ports.ts';
+import { signedEventSchema } from '../../../../protocol/jobs/ledger-event.ts';
+import { signedJobSchema } from '../../../../protocol/jobs/job-manifest.ts';
 import { unpackEvents, type UnpackedEvent } from '../events/packed-events.ts';
 import {
   idOfEvent,
@@ -15,7 +15,7 @@ import {
   type VerifiedEvent,
   type VerifiedJob,
 } from '../events/signatures.ts';
-import { decodeEvent } from '../../../formats/signed-event.ts';
+import { decodeEvent } from '../../../../protocol/formats/signed-event.ts';
 
 export const eventKey = (job: JobId, name: string) => `${job}/${name}`;
 /**

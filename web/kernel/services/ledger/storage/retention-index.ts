@@ -1,13 +1,13 @@
 // The latest retention record of each job, whether or not this tab holds the job.
-import { evictOldest } from '../../../lib/collections/evict-oldest.ts';
-import { retentionRecordsMax } from '../../../limits.ts';
-import type { JobManifest } from '../../../protocol/jobs/job-manifest.ts';
+import { evictOldest } from '../../../../lib/collections/evict-oldest.ts';
+import { retentionRecordsMax } from '../../../../protocol/limits.ts';
+import type { JobManifest } from '../../../../protocol/jobs/job-manifest.ts';
 import {
   retentionKey,
   retentionVersion,
   type RetentionRecord,
-} from '../../../protocol/objects/retention-record.ts';
-import { expiryOf, retentionOf } from '../../../protocol/objects/retention.ts';
+} from '../../../../protocol/objects/retention-record.ts';
+import { expiryOf, retentionOf } from '../../../../protocol/objects/retention.ts';
 import { isNewer } from '../../../gossip/gossip.ts';
 
 export class RetentionIndex {

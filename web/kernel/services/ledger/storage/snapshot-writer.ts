@@ -1,7 +1,7 @@
 // Packs stored events into snapshots, which take less room and load faster.
-import { hexOf } from '../../../lib/bytes/bytes.ts';
-import { eventsPerLastSnapshotMin, eventsPerSnapshotMax } from '../../../limits.ts';
-import type { Platform, WriteOp } from '../../../platform.ts';
+import { hexOf } from '../../../../lib/bytes/bytes.ts';
+import { eventsPerLastSnapshotMin, eventsPerSnapshotMax } from '../../../../protocol/limits.ts';
+import type { Platform, WriteOp } from '../../../../platform/ports.ts';
 import type { JobLog } from './job-log.ts';
 import { eventKey, snapshotKey } from './load-ledger.ts';
 import { deleteObsolete } from './delete-obsolete.ts';

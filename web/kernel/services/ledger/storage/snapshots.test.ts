@@ -1,12 +1,12 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { hexOf } from '../../../lib/bytes/bytes.ts';
-import type { PeerId } from '../../../lib/ids.ts';
-import { failure, unwrap } from '../../../lib/outcome.ts';
-import { expiryGraceMs } from '../../../limits.ts';
-import { memoryStorage } from '../../../memory-storage.ts';
-import type { Platform, Storage } from '../../../platform.ts';
-import type { EventBody, LedgerEvent } from '../../../protocol/jobs/ledger-event.ts';
+import { hexOf } from '../../../../lib/bytes/bytes.ts';
+import type { PeerId } from '../../../../lib/ids.ts';
+import { failure, unwrap } from '../../../../lib/outcome.ts';
+import { expiryGraceMs } from '../../../../protocol/limits.ts';
+import { memoryStorage } from '../../../../platform/memory-storage.ts';
+import type { Platform, Storage } from '../../../../platform/ports.ts';
+import type { EventBody, LedgerEvent } from '../../../../protocol/jobs/ledger-event.ts';
 import {
   computed,
   manifestOf,

@@ -1,18 +1,18 @@
 // Anti-entropy within the group: brings this tab and another member to the same jobs and events,
 // whatever messages were lost (rule 9). If either keeps no history, that covers only the unfinished
 // jobs, and the finished ones that it holds already.
-import type { JobId, PeerId } from '../../../lib/ids.ts';
-import { IntervalClock } from '../../../lib/distributed/interval-clock.ts';
-import type { Outcome } from '../../../lib/outcome.ts';
-import { clockExchangeEveryMs, groupPeersMax, recentJobsMax } from '../../../limits.ts';
+import type { JobId, PeerId } from '../../../../lib/ids.ts';
+import { IntervalClock } from '../../../../lib/distributed/interval-clock.ts';
+import type { Outcome } from '../../../../lib/outcome.ts';
+import { clockExchangeEveryMs, groupPeersMax, recentJobsMax } from '../../../../protocol/limits.ts';
 import { pacedEvery } from '../../../pace.ts';
-import type { Platform } from '../../../platform.ts';
+import type { Platform } from '../../../../platform/ports.ts';
 import {
   ledgerContract,
   forkNumbersMax,
   type JobSelection,
-} from '../../../protocol/contracts/ledger.ts';
-import type { ScopedBus } from '../../../service.ts';
+} from '../../../../protocol/contracts/ledger.ts';
+import type { ScopedBus } from '../../../../platform/service.ts';
 import { isUnfinished } from '../storage/job-index.ts';
 import type { LedgerStore } from '../storage/ledger-store.ts';
 import type { EventChunk } from '../events/event-table.ts';
@@ -27,9 +27,9 @@ import {
 import type { LedgerMerkleTree } from './merkle-tree.ts';
 import type { JobLog } from '../storage/job-log.ts';
 import type { LedgerMembers } from './member-broadcaster.ts';
-import { decodeEvent } from '../../../formats/signed-event.ts';
+import { decodeEvent } from '../../../../protocol/formats/signed-event.ts';
 import type { HeldJob } from '../storage/archived-job.ts';
-import { evictOldest } from '../../../lib/collections/evict-oldest.ts';
+import { evictOldest } from '../../../../lib/collections/evict-oldest.ts';
 
 /**
  * Request budgets of an exchange with a new member, and of a periodic one. The next exchange

@@ -1,14 +1,14 @@
 // Builds the messages of a vector clock exchange (rule 9). Only reads the ledger store.
-import { jobId, type JobId, type PeerId } from '../../../lib/ids.ts';
-import { IntervalClock } from '../../../lib/distributed/interval-clock.ts';
-import { eventsPerExchangeMax, exchangeBytesMax } from '../../../limits.ts';
-import type { ReplyOf, RequestOf } from '../../../protocol/contract.ts';
+import { jobId, type JobId, type PeerId } from '../../../../lib/ids.ts';
+import { IntervalClock } from '../../../../lib/distributed/interval-clock.ts';
+import { eventsPerExchangeMax, exchangeBytesMax } from '../../../../protocol/limits.ts';
+import type { ReplyOf, RequestOf } from '../../../../protocol/contract.ts';
 import {
   forkNumbersMax,
   expiredJobsMax,
   type ledgerContract,
-} from '../../../protocol/contracts/ledger.ts';
-import type { SignedEvent } from '../../../protocol/jobs/ledger-event.ts';
+} from '../../../../protocol/contracts/ledger.ts';
+import type { SignedEvent } from '../../../../protocol/jobs/ledger-event.ts';
 import type { LedgerStore } from '../storage/ledger-store.ts';
 import type { EventChunk } from '../events/event-table.ts';
 import type { ExchangeEntry, JobLog } from '../storage/job-log.ts';

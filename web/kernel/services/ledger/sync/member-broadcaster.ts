@@ -1,11 +1,11 @@
 // Tracks the other members of the group, and broadcasts to them until enough have acknowledged
 // (rule 5b).
-import type { IdentityId, PeerId } from '../../../lib/ids.ts';
-import type { Outcome } from '../../../lib/outcome.ts';
-import { ackStoresMin, ackWaitMs } from '../../../limits.ts';
-import type { Clock } from '../../../platform.ts';
-import type { Member } from '../../../protocol/contracts/membership.ts';
-import { isOutOfTraffic } from '../../../protocol/donors/offer.ts';
+import type { IdentityId, PeerId } from '../../../../lib/ids.ts';
+import type { Outcome } from '../../../../lib/outcome.ts';
+import { ackStoresMin, ackWaitMs } from '../../../../protocol/limits.ts';
+import type { Clock } from '../../../../platform/ports.ts';
+import type { Member } from '../../../../protocol/contracts/membership.ts';
+import { isOutOfTraffic } from '../../../../protocol/donors/offer.ts';
 
 /**
  * If acknowledgements take longer than this, the members that only got a one-way message are asked

@@ -1,8 +1,8 @@
 import { expect, it } from 'vitest';
-import { makePeerId } from '../../../lib/ids.ts';
-import { unwrap } from '../../../lib/outcome.ts';
-import { clockExchangeEveryMs } from '../../../limits.ts';
-import { ledgerContract } from '../../../protocol/contracts/ledger.ts';
+import { makePeerId } from '../../../../lib/ids.ts';
+import { unwrap } from '../../../../lib/outcome.ts';
+import { clockExchangeEveryMs } from '../../../../protocol/limits.ts';
+import { ledgerContract } from '../../../../protocol/contracts/ledger.ts';
 import { LedgerCluster, type LedgerTab } from '../../../testing/ledger-cluster.ts';
 import { computed } from '../../../testing/fake-jobs.ts';
 import { testSigner } from '../../../testing/test-crypto.ts';

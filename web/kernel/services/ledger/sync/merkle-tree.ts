@@ -3,10 +3,10 @@
 // incremental XOR, and an author who signs a few hundred events can pick different sets with the
 // same XOR (256 linear equations over GF(2)). The leaves hash the clocks, which tell such sets
 // apart.
-import { concatBytes } from '../../../lib/bytes/bytes.ts';
-import { encodeWire } from '../../../lib/encoding/wire-codec.ts';
-import type { Digest } from '../../../platform.ts';
-import { hashBytesOfNode, nodeChildren } from '../../../protocol/contracts/ledger.ts';
+import { concatBytes } from '../../../../lib/bytes/bytes.ts';
+import { encodeWire } from '../../../../lib/encoding/wire-codec.ts';
+import type { Digest } from '../../../../platform/ports.ts';
+import { hashBytesOfNode, nodeChildren } from '../../../../protocol/contracts/ledger.ts';
 import type { LedgerStore } from '../storage/ledger-store.ts';
 import type { HeldJob } from '../storage/archived-job.ts';
 

@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest';
-import type { JobId } from '../../../lib/ids.ts';
-import { unwrap } from '../../../lib/outcome.ts';
-import { ledgerContract } from '../../../protocol/contracts/ledger.ts';
-import type { LedgerEvent } from '../../../protocol/jobs/ledger-event.ts';
+import type { JobId } from '../../../../lib/ids.ts';
+import { unwrap } from '../../../../lib/outcome.ts';
+import { ledgerContract } from '../../../../protocol/contracts/ledger.ts';
+import type { LedgerEvent } from '../../../../protocol/jobs/ledger-event.ts';
 import { LedgerCluster, type LedgerTab } from '../../../testing/ledger-cluster.ts';
 import { computed } from '../../../testing/fake-jobs.ts';
 import { VirtualClock } from '../../../testing/virtual-clock.ts';

@@ -5,9 +5,13 @@ import {
   lossWeight,
   winWeight,
   type Evidence,
-} from '../../../lib/verification/liar-evidence.ts';
-import type { IdentityId } from '../../../lib/ids.ts';
-import { isSubmitters, quorumOf, type JobManifest } from '../../../protocol/jobs/job-manifest.ts';
+} from '../../../../protocol/verification/liar-evidence.ts';
+import type { IdentityId } from '../../../../lib/ids.ts';
+import {
+  isSubmitters,
+  quorumOf,
+  type JobManifest,
+} from '../../../../protocol/jobs/job-manifest.ts';
 import type { DonorResult, CheckedPart } from './part-results.ts';
 import { outvotedIn, type Outvoted } from './strict-convictions.ts';
 import { overruledIn } from './quorum.ts';

@@ -1,7 +1,7 @@
 // Summarises the cost and findings of checking for a job's submitter. Nothing is decided here.
-import { checksPerReplyMax, type Findings } from '../../../protocol/jobs/votes.ts';
+import { checksPerReplyMax, type Findings } from '../../../../protocol/jobs/votes.ts';
 import { allResults, isNear, opinionOf, type CheckedPart } from './part-results.ts';
-import type { Disagreement } from '../../../lib/jobs/activity.ts';
+import type { Disagreement } from '../../../../protocol/jobs/activity.ts';
 
 export function findingsIn(parts: readonly CheckedPart[]): Omit<Findings, 'disputed' | 'problem'> {
   const repeated = parts.flatMap(({ sampled }) => sampled?.repeated ?? []);

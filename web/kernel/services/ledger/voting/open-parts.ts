@@ -1,9 +1,9 @@
 // Tracks the ranges on which donors must vote next. Results are compared only if they cover exactly
 // the same items (rule 14).
-import type { EventId, IdentityId } from '../../../lib/ids.ts';
-import { splitFanOut } from '../../../limits.ts';
-import type { Range } from '../../../protocol/schemas.ts';
-import type { PartVotes } from '../../../protocol/jobs/votes.ts';
+import type { EventId, IdentityId } from '../../../../lib/ids.ts';
+import { splitFanOut } from '../../../../protocol/limits.ts';
+import type { Range } from '../../../../protocol/schemas.ts';
+import type { PartVotes } from '../../../../protocol/jobs/votes.ts';
 import type { CheckedPart } from './part-results.ts';
 
 export interface OpenPart {

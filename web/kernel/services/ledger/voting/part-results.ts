@@ -1,11 +1,11 @@
 // The results that donors have reported for one part of a checked job, and which of them agree.
 // Pure.
-import type { EventId, IdentityId } from '../../../lib/ids.ts';
-import type { EventBody, LedgerEvent } from '../../../protocol/jobs/ledger-event.ts';
-import { type JobManifest } from '../../../protocol/jobs/job-manifest.ts';
-import { agreesByNear } from '../../../protocol/jobs/compared-values.ts';
-import type { Range } from '../../../protocol/schemas.ts';
-import type { StoredResultRef } from '../../../protocol/jobs/votes.ts';
+import type { EventId, IdentityId } from '../../../../lib/ids.ts';
+import type { EventBody, LedgerEvent } from '../../../../protocol/jobs/ledger-event.ts';
+import { type JobManifest } from '../../../../protocol/jobs/job-manifest.ts';
+import { agreesByNear } from '../../../../protocol/jobs/compared-values.ts';
+import type { Range } from '../../../../protocol/schemas.ts';
+import type { StoredResultRef } from '../../../../protocol/jobs/votes.ts';
 import type { ComputedEvent } from '../events/packed-events.ts';
 
 export type EventOfKind<Kind extends EventBody['kind']> = LedgerEvent & {

@@ -1,6 +1,6 @@
 // Decides which results for a part win a vote, and which lose it (rule 14). Pure.
-import type { IdentityId } from '../../../lib/ids.ts';
-import { quorumOf, type JobManifest } from '../../../protocol/jobs/job-manifest.ts';
+import type { IdentityId } from '../../../../lib/ids.ts';
+import { quorumOf, type JobManifest } from '../../../../protocol/jobs/job-manifest.ts';
 import {
   agreeingSetsOf,
   opinionOf,
@@ -9,7 +9,7 @@ import {
   type CheckedPart,
 } from './part-results.ts';
 import { isContradiction } from './strict-convictions.ts';
-import { votesByItem } from '../../../formats/job-rules.ts';
+import { votesByItem } from '../../../../protocol/formats/job-rules.ts';
 
 /**
  * The set with a quorum; `agreeingSets` is sorted by size. Identities are free, so no quorum beats

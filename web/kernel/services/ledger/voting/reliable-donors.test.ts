@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { agreementsForTrustMin } from '../../../limits.ts';
+import { agreementsForTrustMin } from '../../../../protocol/limits.ts';
 import { someIdentity } from '../../../testing/fake-jobs.ts';
 import { reliableDonors } from './reliable-donors.ts';
 

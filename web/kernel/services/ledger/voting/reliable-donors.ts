@@ -1,8 +1,8 @@
 // Derives donors' reputation across one submitter's jobs (rule 14): earned slowly, lost
 // immediately.
-import type { IdentityId } from '../../../lib/ids.ts';
-import { agreementsForTrustMin, knownDonorsMax } from '../../../limits.ts';
-import type { DonorRecord } from '../../../protocol/jobs/votes.ts';
+import type { IdentityId } from '../../../../lib/ids.ts';
+import { agreementsForTrustMin, knownDonorsMax } from '../../../../protocol/limits.ts';
+import type { DonorRecord } from '../../../../protocol/jobs/votes.ts';
 
 /**
  * `donors` has one entry for each donor and job. A donor convicted in any job is excluded, whatever

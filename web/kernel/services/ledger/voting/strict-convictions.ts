@@ -1,6 +1,6 @@
 // Convicts donors where one lost vote is proof: in deterministic programs checked by intervals, and
 // in jobs before manifest version 4. Pure.
-import type { IdentityId } from '../../../lib/ids.ts';
+import type { IdentityId } from '../../../../lib/ids.ts';
 import {
   agreeingSetsOf,
   isNear,

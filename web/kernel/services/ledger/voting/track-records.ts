@@ -1,9 +1,13 @@
 // Tracks which donors have agreed with others often enough, in sealed results, for their results to
 // count alone (rule 14).
-import type { IdentityId, JobId } from '../../../lib/ids.ts';
-import { sealOf } from '../../../lib/verification/result-seal.ts';
-import { agreementsForTrustMin, agreementsPerPartnerMax } from '../../../limits.ts';
-import { quorumOf, sealedHashOf, type JobManifest } from '../../../protocol/jobs/job-manifest.ts';
+import type { IdentityId, JobId } from '../../../../lib/ids.ts';
+import { sealOf } from '../../../../protocol/verification/result-seal.ts';
+import { agreementsForTrustMin, agreementsPerPartnerMax } from '../../../../protocol/limits.ts';
+import {
+  quorumOf,
+  sealedHashOf,
+  type JobManifest,
+} from '../../../../protocol/jobs/job-manifest.ts';
 import { agreeingSetsOf, type DonorResult, type CheckedPart } from './part-results.ts';
 
 export class TrackRecords {

@@ -1,9 +1,9 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import type { EventId, IdentityId } from '../../../lib/ids.ts';
-import { agreementsForTrustMin } from '../../../limits.ts';
-import type { EventBody, LedgerEvent } from '../../../protocol/jobs/ledger-event.ts';
-import type { JobManifest } from '../../../protocol/jobs/job-manifest.ts';
+import type { EventId, IdentityId } from '../../../../lib/ids.ts';
+import { agreementsForTrustMin } from '../../../../protocol/limits.ts';
+import type { EventBody, LedgerEvent } from '../../../../protocol/jobs/ledger-event.ts';
+import type { JobManifest } from '../../../../protocol/jobs/job-manifest.ts';
 import {
   computed,
   eventOf,
@@ -13,9 +13,9 @@ import {
   someIdentity,
   someJob,
 } from '../../../testing/fake-jobs.ts';
-import { convictionWeight, lossWeight } from '../../../lib/verification/liar-evidence.ts';
+import { convictionWeight, lossWeight } from '../../../../protocol/verification/liar-evidence.ts';
 import { JobFold } from '../fold/job-fold.ts';
-import { sealOf } from '../../../lib/verification/result-seal.ts';
+import { sealOf } from '../../../../protocol/verification/result-seal.ts';
 
 /** How many disputes a donor who wins none must lose to be convicted. */
 const lossesToConvict = Math.ceil(convictionWeight / lossWeight);

@@ -5,10 +5,14 @@
 //   2. convicted: loses more votes than a flaky function explains (convictions.ts)
 //   3. verdict:   the result with a quorum, ignoring convicted donors. A part without one is split,
 //                 and a single item without one fails
-import type { Evidence } from '../../../lib/verification/liar-evidence.ts';
-import type { EventId, IdentityId, JobId } from '../../../lib/ids.ts';
-import { isSubmitters, quorumOf, type JobManifest } from '../../../protocol/jobs/job-manifest.ts';
-import type { DecidedSpan } from '../../../protocol/contracts/ledger.ts';
+import type { Evidence } from '../../../../protocol/verification/liar-evidence.ts';
+import type { EventId, IdentityId, JobId } from '../../../../lib/ids.ts';
+import {
+  isSubmitters,
+  quorumOf,
+  type JobManifest,
+} from '../../../../protocol/jobs/job-manifest.ts';
+import type { DecidedSpan } from '../../../../protocol/contracts/ledger.ts';
 import {
   checksPerReplyMax,
   type ClosingCheck,
@@ -16,9 +20,9 @@ import {
   type Findings,
   type DonorRecord,
   type PartVotes,
-} from '../../../protocol/jobs/votes.ts';
-import { agreesByNear } from '../../../protocol/jobs/compared-values.ts';
-import type { Range } from '../../../protocol/schemas.ts';
+} from '../../../../protocol/jobs/votes.ts';
+import { agreesByNear } from '../../../../protocol/jobs/compared-values.ts';
+import type { Range } from '../../../../protocol/schemas.ts';
 import {
   allResults,
   resultKeyOf,
@@ -54,8 +58,8 @@ import type { ComputedEvent } from '../events/packed-events.ts';
 import { awaitsSecondRun, isDeclaredTied, ownMachineResultIn, winnerOf } from './quorum.ts';
 import { TrackRecords } from './track-records.ts';
 import { currentVotingRules, type VotingRules } from './voting-rules.ts';
-import { votesByItem } from '../../../formats/job-rules.ts';
-import type { DelayCause, Disagreement } from '../../../lib/jobs/activity.ts';
+import { votesByItem } from '../../../../protocol/formats/job-rules.ts';
+import type { DelayCause, Disagreement } from '../../../../protocol/jobs/activity.ts';
 
 /** An event about a part other than a result. */
 export type VoteEvent = EventOfKind<'sealed' | 'tied' | 'recomputed' | 'compared' | 'repeated'>;

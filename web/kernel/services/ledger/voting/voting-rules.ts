@@ -1,7 +1,7 @@
 // The rules of a vote that depend on the manifest's version, as they are today. Pure.
-import type { IdentityId } from '../../../lib/ids.ts';
-import { differingResultsMax } from '../../../limits.ts';
-import { quorumOf, type JobManifest } from '../../../protocol/jobs/job-manifest.ts';
+import type { IdentityId } from '../../../../lib/ids.ts';
+import { differingResultsMax } from '../../../../protocol/limits.ts';
+import { quorumOf, type JobManifest } from '../../../../protocol/jobs/job-manifest.ts';
 import {
   agreeingSetsOf,
   independentResults,

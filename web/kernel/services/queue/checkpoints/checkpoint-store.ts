@@ -9,16 +9,16 @@
 // furthest, and a job with lanes retains checkpoints for each of an item's eight newest lanes.
 //
 // This donor's local checkpoints are stored and swept like the others, but never replicated.
-import { evictOldest } from '../../../lib/collections/evict-oldest.ts';
-import type { JobId, ObjectId, PeerId } from '../../../lib/ids.ts';
-import { FaultError, success, unwrap, type Outcome } from '../../../lib/outcome.ts';
-import { parse } from '../../../lib/encoding/fast-validate.ts';
-import { decodeWire, encodeWire } from '../../../lib/encoding/wire-codec.ts';
-import { ackStoresMin, goneAfterMs } from '../../../limits.ts';
-import type { WriteOp } from '../../../platform.ts';
-import { blocksContract, objectsDroppedMax } from '../../../protocol/contracts/blocks.ts';
-import type { Member } from '../../../protocol/contracts/membership.ts';
-import { queueContract, checkpointsPerReplyMax } from '../../../protocol/contracts/queue.ts';
+import { evictOldest } from '../../../../lib/collections/evict-oldest.ts';
+import type { JobId, ObjectId, PeerId } from '../../../../lib/ids.ts';
+import { FaultError, success, unwrap, type Outcome } from '../../../../lib/outcome.ts';
+import { parse } from '../../../../lib/encoding/fast-validate.ts';
+import { decodeWire, encodeWire } from '../../../../lib/encoding/wire-codec.ts';
+import { ackStoresMin, goneAfterMs } from '../../../../protocol/limits.ts';
+import type { WriteOp } from '../../../../platform/ports.ts';
+import { blocksContract, objectsDroppedMax } from '../../../../protocol/contracts/blocks.ts';
+import type { Member } from '../../../../protocol/contracts/membership.ts';
+import { queueContract, checkpointsPerReplyMax } from '../../../../protocol/contracts/queue.ts';
 import {
   checkpointSchema,
   checkpointStatement,
@@ -26,9 +26,9 @@ import {
   objectsOf,
   type Checkpoint,
   type NewCheckpoint,
-} from '../../../protocol/checkpoints/checkpoint.ts';
-import type { Range } from '../../../protocol/schemas.ts';
-import type { Call, ServiceContext } from '../../../service.ts';
+} from '../../../../protocol/checkpoints/checkpoint.ts';
+import type { Range } from '../../../../protocol/schemas.ts';
+import type { Call, ServiceContext } from '../../../../platform/service.ts';
 import { furthestCheckpoints, runSegmentEnds } from './retention.ts';
 import type { QueueMembers } from '../queue-members.ts';
 import { trailOf } from './verification-trail.ts';

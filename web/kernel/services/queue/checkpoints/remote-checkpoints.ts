@@ -1,13 +1,13 @@
 // Fetches the checkpoints that items have left in the groups that computed them before (rules 13
 // and 16).
-import { GroupCaller } from '../../../group-caller.ts';
-import type { JobId } from '../../../lib/ids.ts';
-import { objectsOf, type Checkpoint } from '../../../protocol/checkpoints/checkpoint.ts';
-import { blocksContract } from '../../../protocol/contracts/blocks.ts';
-import { ledgerContract } from '../../../protocol/contracts/ledger.ts';
-import { queueContract } from '../../../protocol/contracts/queue.ts';
-import type { Range } from '../../../protocol/schemas.ts';
-import type { Bus } from '../../../service.ts';
+import { GroupCaller } from '../../../../platform/requests/group-caller.ts';
+import type { JobId } from '../../../../lib/ids.ts';
+import { objectsOf, type Checkpoint } from '../../../../protocol/checkpoints/checkpoint.ts';
+import { blocksContract } from '../../../../protocol/contracts/blocks.ts';
+import { ledgerContract } from '../../../../protocol/contracts/ledger.ts';
+import { queueContract } from '../../../../protocol/contracts/queue.ts';
+import type { Range } from '../../../../protocol/schemas.ts';
+import type { Bus } from '../../../../platform/service.ts';
 
 /** Long enough for a dial. */
 const timeoutMs = 10_000;

@@ -1,7 +1,10 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { identityId, jobId, objectId } from '../../../lib/ids.ts';
-import { computeTimeByDonor, type Checkpoint } from '../../../protocol/checkpoints/checkpoint.ts';
+import { identityId, jobId, objectId } from '../../../../lib/ids.ts';
+import {
+  computeTimeByDonor,
+  type Checkpoint,
+} from '../../../../protocol/checkpoints/checkpoint.ts';
 import { furthestCheckpoints, runSegmentEnds } from './retention.ts';
 
 const hex = (digit: number) => digit.toString(16).repeat(64);

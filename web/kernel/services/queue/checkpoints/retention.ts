@@ -1,5 +1,9 @@
 // Selects which checkpoints of an item are retained. Pure, and independent of arrival order.
-import { laneKeyOf, objectsOf, type Checkpoint } from '../../../protocol/checkpoints/checkpoint.ts';
+import {
+  laneKeyOf,
+  objectsOf,
+  type Checkpoint,
+} from '../../../../protocol/checkpoints/checkpoint.ts';
 
 /**
  * The furthest checkpoint, and another donor's furthest as a fallback for when the first is

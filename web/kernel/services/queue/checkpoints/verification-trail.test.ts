@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
-import { objectId } from '../../../lib/ids.ts';
-import { intervalsMax } from '../../../limits.ts';
-import type { Checkpoint } from '../../../protocol/checkpoints/checkpoint.ts';
+import { objectId } from '../../../../lib/ids.ts';
+import { intervalsMax } from '../../../../protocol/limits.ts';
+import type { Checkpoint } from '../../../../protocol/checkpoints/checkpoint.ts';
 import { hexNumber, someIdentity, someJob } from '../../../testing/fake-jobs.ts';
 import { trailOf } from './verification-trail.ts';
 

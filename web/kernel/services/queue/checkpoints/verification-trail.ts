@@ -1,7 +1,7 @@
 // Selects the earlier checkpoints of an item to retain, so that another donor can repeat the
 // interval between two of them (rule 14). Pure.
-import { intervalsMax } from '../../../limits.ts';
-import type { Checkpoint } from '../../../protocol/checkpoints/checkpoint.ts';
+import { intervalsMax } from '../../../../protocol/limits.ts';
+import type { Checkpoint } from '../../../../protocol/checkpoints/checkpoint.ts';
 
 /**
  * The checkpoints that lead to `head`, in order: the one that its author resumed from, if any, then

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
-import { recordId } from '../../../lib/ids.ts';
-import { unwrap } from '../../../lib/outcome.ts';
-import { holdersLostMs } from '../../../limits.ts';
+import { recordId } from '../../../../lib/ids.ts';
+import { unwrap } from '../../../../lib/outcome.ts';
+import { holdersLostMs } from '../../../../protocol/limits.ts';
 import { QueueCluster, type QueueTab } from '../../../testing/queue-cluster.ts';
 import {
   ClaimBackoff,

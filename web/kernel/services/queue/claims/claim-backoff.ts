@@ -4,10 +4,10 @@
 //   contended      another peer has the missing leases, and will announce its claim and release
 //   out of reach   too few holders can grant a lease: this tab is partitioned, or they have left,
 //                  lost their records or cannot write. Retried as soon as a holder returns
-import { backoffMs } from '../../../lib/async/backoff.ts';
-import { evictOldest } from '../../../lib/collections/evict-oldest.ts';
-import type { RecordId } from '../../../lib/ids.ts';
-import { holdersLostMs } from '../../../limits.ts';
+import { backoffMs } from '../../../../lib/async/backoff.ts';
+import { evictOldest } from '../../../../lib/collections/evict-oldest.ts';
+import type { RecordId } from '../../../../lib/ids.ts';
+import { holdersLostMs } from '../../../../protocol/limits.ts';
 
 export type ClaimFailureKind = 'contended' | 'out-of-reach';
 

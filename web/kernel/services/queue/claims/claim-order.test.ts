@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { jobId, peerId, recordId, storeId } from '../../../lib/ids.ts';
+import { jobId, peerId, recordId, storeId } from '../../../../lib/ids.ts';
 import {
   RecordIndex,
   recordsPerJobAndIdentityMax,

@@ -1,8 +1,8 @@
 // Chooses the record that a claimant requests next, and tallies its holders' replies. Pure.
-import { backoffMs } from '../../../lib/async/backoff.ts';
-import { evictOldest } from '../../../lib/collections/evict-oldest.ts';
-import type { PeerId } from '../../../lib/ids.ts';
-import { rendezvousRank } from '../../../lib/distributed/rendezvous-hashing.ts';
+import { backoffMs } from '../../../../lib/async/backoff.ts';
+import { evictOldest } from '../../../../lib/collections/evict-oldest.ts';
+import type { PeerId } from '../../../../lib/ids.ts';
+import { rendezvousRank } from '../../../../lib/distributed/rendezvous-hashing.ts';
 import type { QueuedRecord } from '../records/record-index.ts';
 import { majorityOf } from '../records/holder-selection.ts';
 

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { leaseMs, leaseOwnerShare } from '../../../limits.ts';
+import { leaseMs, leaseOwnerShare } from '../../../../protocol/limits.ts';
 import { QueueCluster, singles } from '../../../testing/queue-cluster.ts';
 
 it('counts a lease from before its request, however slow the grants are', async () => {

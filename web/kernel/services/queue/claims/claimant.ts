@@ -1,20 +1,20 @@
 // The claimant's side of the queue: requests the next part from its holders, renews the leases, and
 // announces what it owns (rules 3 and 4).
-import { evictOldest } from '../../../lib/collections/evict-oldest.ts';
-import type { JobId, PeerId, RecordId, StoreId } from '../../../lib/ids.ts';
-import type { Outcome } from '../../../lib/outcome.ts';
-import { rendezvousRank } from '../../../lib/distributed/rendezvous-hashing.ts';
+import { evictOldest } from '../../../../lib/collections/evict-oldest.ts';
+import type { JobId, PeerId, RecordId, StoreId } from '../../../../lib/ids.ts';
+import type { Outcome } from '../../../../lib/outcome.ts';
+import { rendezvousRank } from '../../../../lib/distributed/rendezvous-hashing.ts';
 import {
   claimRetryMsMax,
   groupPeersMax,
   leaseMs,
   leaseOwnerShare,
   leaseRenewEveryMs,
-} from '../../../limits.ts';
-import { queueContract, type Claim } from '../../../protocol/contracts/queue.ts';
-import { Timer } from '../../../runtime/timer.ts';
-import type { ServiceContext } from '../../../service.ts';
-import type { RecordBody } from '../../../protocol/jobs/queue-record.ts';
+} from '../../../../protocol/limits.ts';
+import { queueContract, type Claim } from '../../../../protocol/contracts/queue.ts';
+import { Timer } from '../../../../platform/runtime/timer.ts';
+import type { ServiceContext } from '../../../../platform/service.ts';
+import type { RecordBody } from '../../../../protocol/jobs/queue-record.ts';
 import { ClaimBackoff } from './claim-backoff.ts';
 import type { QueuedRecord, RecordIndex } from '../records/record-index.ts';
 import {

@@ -1,7 +1,7 @@
 // Batches this tab's hints about its claims into small messages for all members.
-import type { RecordId } from '../../../lib/ids.ts';
-import type { Clock } from '../../../platform.ts';
-import { Timer } from '../../../runtime/timer.ts';
+import type { RecordId } from '../../../../lib/ids.ts';
+import type { Clock } from '../../../../platform/ports.ts';
+import { Timer } from '../../../../platform/runtime/timer.ts';
 
 const hintDelayMs = 20;
 /** Members also learn from the decided items that a part has ended, so this hint can wait. */

@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest';
-import { hexOf } from '../../../lib/bytes/bytes.ts';
-import { jobId, makePeerId, recordId, storeId } from '../../../lib/ids.ts';
-import { leaseMs } from '../../../limits.ts';
-import { memoryStorage } from '../../../memory-storage.ts';
-import type { Platform, Storage } from '../../../platform.ts';
+import { hexOf } from '../../../../lib/bytes/bytes.ts';
+import { jobId, makePeerId, recordId, storeId } from '../../../../lib/ids.ts';
+import { leaseMs } from '../../../../protocol/limits.ts';
+import { memoryStorage } from '../../../../platform/memory-storage.ts';
+import type { Platform, Storage } from '../../../../platform/ports.ts';
 import { hexNumber, someActor, someIdentity } from '../../../testing/fake-jobs.ts';
 import { MemoryNetwork } from '../../../testing/memory-transport.ts';
 import { seededRandom } from '../../../testing/seeded-random.ts';

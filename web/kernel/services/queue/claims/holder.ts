@@ -1,6 +1,6 @@
 // The holder's side of the queue: stores the slices and locks of the records that name this store,
 // and makes them durable before it replies, unless their job is transient.
-import { assert } from '../../../lib/assert.ts';
+import { assert } from '../../../../lib/assert.ts';
 import {
   isHex64,
   isPeerId,
@@ -8,16 +8,21 @@ import {
   type JobId,
   type PeerId,
   type RecordId,
-} from '../../../lib/ids.ts';
-import { FaultError, success, unwrap, type Outcome } from '../../../lib/outcome.ts';
-import { decodeWire, encodeWire } from '../../../lib/encoding/wire-codec.ts';
-import { partsPerSubmitterMax, leaseMs, recordItemsMax, suspectAfterMs } from '../../../limits.ts';
-import type { Platform, WriteOp, WriteOptions } from '../../../platform.ts';
+} from '../../../../lib/ids.ts';
+import { FaultError, success, unwrap, type Outcome } from '../../../../lib/outcome.ts';
+import { decodeWire, encodeWire } from '../../../../lib/encoding/wire-codec.ts';
+import {
+  partsPerSubmitterMax,
+  leaseMs,
+  recordItemsMax,
+  suspectAfterMs,
+} from '../../../../protocol/limits.ts';
+import type { Platform, WriteOp, WriteOptions } from '../../../../platform/ports.ts';
 import {
   heldRecordSchema,
   type Labels,
   type RecordLabel,
-} from '../../../protocol/jobs/queue-record.ts';
+} from '../../../../protocol/jobs/queue-record.ts';
 import * as v from 'valibot';
 import type { QueuedRecord, RecordIndex } from '../records/record-index.ts';
 import type { QueueMembers } from '../queue-members.ts';

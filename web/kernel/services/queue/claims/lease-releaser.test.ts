@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest';
-import type { RecordId } from '../../../lib/ids.ts';
-import { unwrap } from '../../../lib/outcome.ts';
-import { leaseMs, suspectAfterMs } from '../../../limits.ts';
-import { queueContract } from '../../../protocol/contracts/queue.ts';
+import type { RecordId } from '../../../../lib/ids.ts';
+import { unwrap } from '../../../../lib/outcome.ts';
+import { leaseMs, suspectAfterMs } from '../../../../protocol/limits.ts';
+import { queueContract } from '../../../../protocol/contracts/queue.ts';
 import { QueueCluster, type QueueTab } from '../../../testing/queue-cluster.ts';
 
 /** Virtual milliseconds until `by` is granted the part at this holder. */

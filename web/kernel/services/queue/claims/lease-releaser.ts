@@ -1,10 +1,10 @@
 // Releases leases, and retries until the holder acknowledges. Otherwise the holder would block the
 // part until the lease ends, and for a full lease more if it is reloaded.
-import type { RecordId, StoreId } from '../../../lib/ids.ts';
-import { leaseMs } from '../../../limits.ts';
-import { queueContract } from '../../../protocol/contracts/queue.ts';
-import { Timer } from '../../../runtime/timer.ts';
-import type { ServiceContext } from '../../../service.ts';
+import type { RecordId, StoreId } from '../../../../lib/ids.ts';
+import { leaseMs } from '../../../../protocol/limits.ts';
+import { queueContract } from '../../../../protocol/contracts/queue.ts';
+import { Timer } from '../../../../platform/runtime/timer.ts';
+import type { ServiceContext } from '../../../../platform/service.ts';
 import type { QueueMembers } from '../queue-members.ts';
 
 /** The interval of membership probes, so that a returning holder is notified soon. */

@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { peerId, type PeerId } from '../../../lib/ids.ts';
-import { leaseMs, leaseOwnerShare } from '../../../limits.ts';
+import { peerId, type PeerId } from '../../../../lib/ids.ts';
+import { leaseMs, leaseOwnerShare } from '../../../../protocol/limits.ts';
 import { majorityOf } from '../records/holder-selection.ts';
 import {
   decideLock,

@@ -6,8 +6,8 @@
 //          (again when the lease has run out, when the owner is suspected, or by the same owner)
 //
 // The fencing number never falls, because it is stored with the record.
-import type { PeerId } from '../../../lib/ids.ts';
-import { leaseMs } from '../../../limits.ts';
+import type { PeerId } from '../../../../lib/ids.ts';
+import { leaseMs } from '../../../../protocol/limits.ts';
 
 export interface LockState {
   /** The highest number ever granted here; 0 before the first. */

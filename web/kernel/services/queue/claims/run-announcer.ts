@@ -1,9 +1,9 @@
 // Announces this tab's long runs to its group: when they change, when a member joins, and as often
 // as leases are renewed.
-import { leaseRenewEveryMs } from '../../../limits.ts';
-import { queueContract, type AnnouncedRun } from '../../../protocol/contracts/queue.ts';
-import { Timer } from '../../../runtime/timer.ts';
-import type { ServiceContext } from '../../../service.ts';
+import { leaseRenewEveryMs } from '../../../../protocol/limits.ts';
+import { queueContract, type AnnouncedRun } from '../../../../protocol/contracts/queue.ts';
+import { Timer } from '../../../../platform/runtime/timer.ts';
+import type { ServiceContext } from '../../../../platform/service.ts';
 import type { QueueMembers } from '../queue-members.ts';
 
 export class RunAnnouncer {

@@ -1,10 +1,10 @@
 // The long runs of the group, as their donors announce them (rule 4). An announcement names its own
 // items, so it needs neither the record nor its holders, and is understood in any group.
-import type { JobId, PeerId, RecordId } from '../../../lib/ids.ts';
-import { leaseMs, longRunMsMin } from '../../../limits.ts';
-import type { Clock } from '../../../platform.ts';
-import type { AnnouncedRun, Claim } from '../../../protocol/contracts/queue.ts';
-import type { AbandonedRun } from '../../../protocol/jobs/phases.ts';
+import type { JobId, PeerId, RecordId } from '../../../../lib/ids.ts';
+import { leaseMs, longRunMsMin } from '../../../../protocol/limits.ts';
+import type { Clock } from '../../../../platform/ports.ts';
+import type { AnnouncedRun, Claim } from '../../../../protocol/contracts/queue.ts';
+import type { AbandonedRun } from '../../../../protocol/jobs/phases.ts';
 import type { QueueMembers } from '../queue-members.ts';
 import type { QueuedRecord, RecordIndex } from '../records/record-index.ts';
 

@@ -1,16 +1,16 @@
 // Appends parts to the queue (rules 2 and 7). One append is one lineage with one set of holders.
 // The holders are written first, then the other members are notified.
-import type { JobId, PeerId, StoreId } from '../../../lib/ids.ts';
-import { FaultError, failure, success, type Outcome } from '../../../lib/outcome.ts';
-import { queueContract } from '../../../protocol/contracts/queue.ts';
+import type { JobId, PeerId, StoreId } from '../../../../lib/ids.ts';
+import { FaultError, failure, success, type Outcome } from '../../../../lib/outcome.ts';
+import { queueContract } from '../../../../protocol/contracts/queue.ts';
 import {
   recordsPerMessageMax,
   recordSaltBytes,
   type Labels,
   type RecordLabel,
-} from '../../../protocol/jobs/queue-record.ts';
-import type { Range } from '../../../protocol/schemas.ts';
-import type { ServiceContext } from '../../../service.ts';
+} from '../../../../protocol/jobs/queue-record.ts';
+import type { Range } from '../../../../protocol/schemas.ts';
+import type { ServiceContext } from '../../../../platform/service.ts';
 import type { QueuedRecord } from './record-index.ts';
 import type { QueueMembers } from '../queue-members.ts';
 import { chooseHolders, majorityOf, slicesNeeded } from './holder-selection.ts';

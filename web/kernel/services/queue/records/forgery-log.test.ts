@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
-import { identityId, recordId, storeId } from '../../../lib/ids.ts';
-import { forgeriesMax } from '../../../protocol/contracts/queue.ts';
+import { identityId, recordId, storeId } from '../../../../lib/ids.ts';
+import { forgeriesMax } from '../../../../protocol/contracts/queue.ts';
 import { ForgeryLog } from './forgery-log.ts';
 
 const hex = (n: number, digits: number) => n.toString(16).padStart(digits, '0');

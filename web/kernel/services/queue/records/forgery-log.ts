@@ -1,6 +1,6 @@
 // A bounded log of the peers that sent a forged slice or label, for display.
-import type { RecordId, StoreId } from '../../../lib/ids.ts';
-import { forgeriesMax, type Forgery } from '../../../protocol/contracts/queue.ts';
+import type { RecordId, StoreId } from '../../../../lib/ids.ts';
+import { forgeriesMax, type Forgery } from '../../../../protocol/contracts/queue.ts';
 
 export class ForgeryLog {
   readonly #list: Forgery[] = [];

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import { identityId, storeId } from '../../../lib/ids.ts';
-import { holdersMax } from '../../../limits.ts';
+import { identityId, storeId } from '../../../../lib/ids.ts';
+import { holdersMax } from '../../../../protocol/limits.ts';
 import {
   chooseHolders,
   majorityOf,

@@ -1,8 +1,8 @@
 // Chooses the holders of a record (rule 2). The appender chooses them once, and the record names
 // them for as long as it exists.
-import type { IdentityId, StoreId } from '../../../lib/ids.ts';
-import { rankByRendezvous } from '../../../lib/distributed/rendezvous-hashing.ts';
-import { holdersMax } from '../../../limits.ts';
+import type { IdentityId, StoreId } from '../../../../lib/ids.ts';
+import { rankByRendezvous } from '../../../../lib/distributed/rendezvous-hashing.ts';
+import { holdersMax } from '../../../../protocol/limits.ts';
 
 /**
  * How many copies a small record gets with up to four stores. With three, one may leave and there

@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest';
 import fc from 'fast-check';
-import { jobId, recordId, storeId } from '../../../lib/ids.ts';
-import { holdersMax } from '../../../limits.ts';
-import { recordSliceBytesMax, type RecordLabel } from '../../../protocol/jobs/queue-record.ts';
+import { jobId, recordId, storeId } from '../../../../lib/ids.ts';
+import { holdersMax } from '../../../../protocol/limits.ts';
+import { recordSliceBytesMax, type RecordLabel } from '../../../../protocol/jobs/queue-record.ts';
 import { testDigest } from '../../../testing/test-crypto.ts';
 import { majorityOf, slicesNeeded } from './holder-selection.ts';
 import {

@@ -1,17 +1,17 @@
 // Erasure-codes a record's body into slices, and decodes it. Bodies are small and a claim waits for
 // them, so this runs inline and not in a Worker.
-import { equalBytes, hexOf } from '../../../lib/bytes/bytes.ts';
-import { encodeScalar, recoverScalar } from '../../../lib/erasure/scalar-coder.ts';
-import { joinSlices } from '../../../lib/erasure/split-join-slices.ts';
-import { recordId, type RecordId } from '../../../lib/ids.ts';
-import { parse } from '../../../lib/encoding/fast-validate.ts';
-import { decodeWire, encodeWire } from '../../../lib/encoding/wire-codec.ts';
-import type { Digest } from '../../../platform.ts';
+import { equalBytes, hexOf } from '../../../../lib/bytes/bytes.ts';
+import { encodeScalar, recoverScalar } from '../../../../lib/erasure/scalar-coder.ts';
+import { joinSlices } from '../../../../lib/erasure/split-join-slices.ts';
+import { recordId, type RecordId } from '../../../../lib/ids.ts';
+import { parse } from '../../../../lib/encoding/fast-validate.ts';
+import { decodeWire, encodeWire } from '../../../../lib/encoding/wire-codec.ts';
+import type { Digest } from '../../../../platform/ports.ts';
 import {
   recordBodySchema,
   type RecordBody,
   type RecordLabel,
-} from '../../../protocol/jobs/queue-record.ts';
+} from '../../../../protocol/jobs/queue-record.ts';
 
 /** The body's length prefix (u16, little-endian), needed because slices are padded. */
 const headBytes = 2;

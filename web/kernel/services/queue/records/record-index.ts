@@ -1,9 +1,9 @@
 // The in-memory index of queued records, by job and in queue order: their labels, and this tab's
 // slices of those that it holds. Locks are in holder.ts.
-import { evictOldest } from '../../../lib/collections/evict-oldest.ts';
-import type { JobId, RecordId } from '../../../lib/ids.ts';
-import type { RecordLabel } from '../../../protocol/jobs/queue-record.ts';
-import { recordsPerJobMax } from '../../../limits.ts';
+import { evictOldest } from '../../../../lib/collections/evict-oldest.ts';
+import type { JobId, RecordId } from '../../../../lib/ids.ts';
+import type { RecordLabel } from '../../../../protocol/jobs/queue-record.ts';
+import { recordsPerJobMax } from '../../../../protocol/limits.ts';
 
 export interface QueuedRecord {
   readonly id: RecordId;

@@ -1,17 +1,20 @@
 // The checkpoints of this tab's runs (rule 16): finds the states that a run can resume from, and
 // shares the budgets for uploads and disk writes among the runs.
-import { evictOldest } from '../../../lib/collections/evict-oldest.ts';
-import type { JobId, PeerId, RecordId } from '../../../lib/ids.ts';
-import type { Checkpoint } from '../../../protocol/checkpoints/checkpoint.ts';
-import type { Running } from '../../../protocol/contracts/executor.ts';
-import type { Member } from '../../../protocol/contracts/membership.ts';
-import { queueContract, type Claim } from '../../../protocol/contracts/queue.ts';
-import type { ResourceState } from '../../../protocol/contracts/resources.ts';
-import { offeredStatesMax, type schedulerContract } from '../../../protocol/contracts/scheduler.ts';
-import { hasCheckpoints, type JobManifest } from '../../../protocol/jobs/job-manifest.ts';
-import type { Range } from '../../../protocol/schemas.ts';
-import { AwakeClock } from '../../../runtime/awake-clock.ts';
-import type { ServiceContext } from '../../../service.ts';
+import { evictOldest } from '../../../../lib/collections/evict-oldest.ts';
+import type { JobId, PeerId, RecordId } from '../../../../lib/ids.ts';
+import type { Checkpoint } from '../../../../protocol/checkpoints/checkpoint.ts';
+import type { Running } from '../../../../protocol/contracts/executor.ts';
+import type { Member } from '../../../../protocol/contracts/membership.ts';
+import { queueContract, type Claim } from '../../../../protocol/contracts/queue.ts';
+import type { ResourceState } from '../../../../protocol/contracts/resources.ts';
+import {
+  offeredStatesMax,
+  type schedulerContract,
+} from '../../../../protocol/contracts/scheduler.ts';
+import { hasCheckpoints, type JobManifest } from '../../../../protocol/jobs/job-manifest.ts';
+import type { Range } from '../../../../protocol/schemas.ts';
+import { AwakeClock } from '../../../../platform/runtime/awake-clock.ts';
+import type { ServiceContext } from '../../../../platform/service.ts';
 import type { RoundSpan } from '../spans.ts';
 import { HandoverReporter } from './handover-reporter.ts';
 import { LocalStates } from './local-states.ts';

@@ -1,9 +1,9 @@
 // Publishes the progress of uploading stopped items' states, for the donor to see. Items that stop
 // together are shown as one handover.
-import { waitAtMost } from '../../../lib/async/wait-at-most.ts';
-import type { Clock } from '../../../platform.ts';
-import type { HandoverProgress } from '../../../protocol/contracts/scheduler.ts';
-import { Timer } from '../../../runtime/timer.ts';
+import { waitAtMost } from '../../../../lib/async/wait-at-most.ts';
+import type { Clock } from '../../../../platform/ports.ts';
+import type { HandoverProgress } from '../../../../protocol/contracts/scheduler.ts';
+import { Timer } from '../../../../platform/runtime/timer.ts';
 import { tickMs } from '../timing.ts';
 
 /** After this the part is released anyway, and others resume from the previous checkpoint. */

@@ -1,5 +1,5 @@
 // How long one item has run in this tab, without pauses, and how far its saves have got.
-import type { Clock } from '../../../platform.ts';
+import type { Clock } from '../../../../platform/ports.ts';
 
 export class ItemProgress {
   /** `ranMs` at the latest state that others have. Negative if it resumed from a local state. */

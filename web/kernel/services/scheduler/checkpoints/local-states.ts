@@ -1,22 +1,22 @@
 // Saves states in this donor's own store, which costs no upload (rule 16). A state is written before
 // its checkpoint, and the previous one is deleted last, so a torn write leaves that one intact.
-import { totalLength } from '../../../lib/bytes/buffer-list.ts';
-import type { JobId, ObjectId } from '../../../lib/ids.ts';
+import { totalLength } from '../../../../lib/bytes/buffer-list.ts';
+import type { JobId, ObjectId } from '../../../../lib/ids.ts';
 import {
   chainOf,
   localStateType,
   objectsOf,
   type Checkpoint,
   type CheckpointPosition,
-} from '../../../protocol/checkpoints/checkpoint.ts';
-import { blocksContract } from '../../../protocol/contracts/blocks.ts';
-import { queueContract } from '../../../protocol/contracts/queue.ts';
-import type { schedulerContract } from '../../../protocol/contracts/scheduler.ts';
-import type { Range } from '../../../protocol/schemas.ts';
-import type { ServiceContext } from '../../../service.ts';
+} from '../../../../protocol/checkpoints/checkpoint.ts';
+import { blocksContract } from '../../../../protocol/contracts/blocks.ts';
+import { queueContract } from '../../../../protocol/contracts/queue.ts';
+import type { schedulerContract } from '../../../../protocol/contracts/scheduler.ts';
+import type { Range } from '../../../../protocol/schemas.ts';
+import type { ServiceContext } from '../../../../platform/service.ts';
 import { DailyBudget } from './daily-budget.ts';
 import { putChunk } from './put-chunk.ts';
-import { jobLifeMsDefault } from '../../../limits.ts';
+import { jobLifeMsDefault } from '../../../../protocol/limits.ts';
 
 /** Limits disk wear and the time spent copying: 64 MiB every 10 s would be 540 GiB a day. */
 const writtenBytesPerDay = 32 * 2 ** 30;

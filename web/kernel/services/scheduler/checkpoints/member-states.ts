@@ -1,13 +1,16 @@
 // Asks the other donors for their checkpoints of one part: each of them once, and a rival, who runs
 // the same item, every time. A tab that has reloaded is a new peer, so a run can learn of the state
 // that it has brought back.
-import type { PeerId } from '../../../lib/ids.ts';
-import { checkpointStatement, type Checkpoint } from '../../../protocol/checkpoints/checkpoint.ts';
-import { storesForOthers, type Member } from '../../../protocol/contracts/membership.ts';
-import { queueContract, type Claim } from '../../../protocol/contracts/queue.ts';
-import { blocksContract } from '../../../protocol/contracts/blocks.ts';
-import { schedulerContract } from '../../../protocol/contracts/scheduler.ts';
-import type { ServiceContext } from '../../../service.ts';
+import type { PeerId } from '../../../../lib/ids.ts';
+import {
+  checkpointStatement,
+  type Checkpoint,
+} from '../../../../protocol/checkpoints/checkpoint.ts';
+import { storesForOthers, type Member } from '../../../../protocol/contracts/membership.ts';
+import { queueContract, type Claim } from '../../../../protocol/contracts/queue.ts';
+import { blocksContract } from '../../../../protocol/contracts/blocks.ts';
+import { schedulerContract } from '../../../../protocol/contracts/scheduler.ts';
+import type { ServiceContext } from '../../../../platform/service.ts';
 import { pollTimeoutMs } from '../timing.ts';
 
 /** A tab that is still loading its store may be slow to reply. */

@@ -1,6 +1,6 @@
 // Makes the cheapest merge that leaves a chain quick to restore.
-import type { Sandbox } from '../../../platform.ts';
-import { sparesFullState, type Chain, type Merge } from '../../../protocol/checkpoints/chain.ts';
+import type { Sandbox } from '../../../../platform/ports.ts';
+import { sparesFullState, type Chain, type Merge } from '../../../../protocol/checkpoints/chain.ts';
 
 /**
  * Merges only the increments if possible. Most programs change the same pages again and again.

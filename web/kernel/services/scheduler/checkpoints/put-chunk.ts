@@ -1,10 +1,10 @@
 // Stores one chunk of an item's state as an object.
-import type { ObjectId } from '../../../lib/ids.ts';
-import { putSegmentsInFlightMax, segmentBytes } from '../../../limits.ts';
-import { blocksContract } from '../../../protocol/contracts/blocks.ts';
-import type { JobManifest } from '../../../protocol/jobs/job-manifest.ts';
-import type { JobTag } from '../../../protocol/objects/retention-record.ts';
-import type { Bus } from '../../../service.ts';
+import type { ObjectId } from '../../../../lib/ids.ts';
+import { putSegmentsInFlightMax, segmentBytes } from '../../../../protocol/limits.ts';
+import { blocksContract } from '../../../../protocol/contracts/blocks.ts';
+import type { JobManifest } from '../../../../protocol/jobs/job-manifest.ts';
+import type { JobTag } from '../../../../protocol/objects/retention-record.ts';
+import type { Bus } from '../../../../platform/service.ts';
 
 /** For one segment, so that a large state gets through a slow line too. */
 const timeoutMs = 120_000;

@@ -1,15 +1,15 @@
 // Ranks the checkpoints that a run could resume from, and describes them for the executor. Pure.
-import { nameOf } from '../../../lib/identity/generated-names.ts';
-import type { ObjectId } from '../../../lib/ids.ts';
-import { formatDurationLong } from '../../../lib/jobs/format-duration.ts';
+import { nameOf } from '../../../../lib/identity/generated-names.ts';
+import type { ObjectId } from '../../../../lib/ids.ts';
+import { formatDurationLong } from '../../../../protocol/jobs/format-duration.ts';
 import {
   computeTimeByDonor,
   laneKeyOf,
   objectsOf,
   type Checkpoint,
-} from '../../../protocol/checkpoints/checkpoint.ts';
-import { receiptsOf } from '../../../protocol/checkpoints/donor-receipts.ts';
-import { checkpointsPerReplyMax } from '../../../protocol/contracts/queue.ts';
+} from '../../../../protocol/checkpoints/checkpoint.ts';
+import { receiptsOf } from '../../../../protocol/checkpoints/donor-receipts.ts';
+import { checkpointsPerReplyMax } from '../../../../protocol/contracts/queue.ts';
 
 export interface ResumePoint {
   readonly item: number;

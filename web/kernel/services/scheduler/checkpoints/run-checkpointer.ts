@@ -6,22 +6,25 @@
 //   a move               upload, and save locally only if that fails
 //
 // The page holds the final state, so the sandbox is destroyed before the transfer.
-import { totalLength } from '../../../lib/bytes/buffer-list.ts';
-import type { PeerId } from '../../../lib/ids.ts';
-import type { Clock, Sandbox } from '../../../platform.ts';
-import { isMergeDue } from '../../../protocol/checkpoints/chain.ts';
-import type { Checkpoint, CheckpointPosition } from '../../../protocol/checkpoints/checkpoint.ts';
+import { totalLength } from '../../../../lib/bytes/buffer-list.ts';
+import type { PeerId } from '../../../../lib/ids.ts';
+import type { Clock, Sandbox } from '../../../../platform/ports.ts';
+import { isMergeDue } from '../../../../protocol/checkpoints/chain.ts';
+import type {
+  Checkpoint,
+  CheckpointPosition,
+} from '../../../../protocol/checkpoints/checkpoint.ts';
 import {
   executorContract,
   type Running,
   type SavedState,
   type SaveKind,
-} from '../../../protocol/contracts/executor.ts';
-import type { Claim } from '../../../protocol/contracts/queue.ts';
-import type { JobManifest } from '../../../protocol/jobs/job-manifest.ts';
-import { Semaphore } from '../../../runtime/semaphore.ts';
-import { Timer } from '../../../runtime/timer.ts';
-import type { ScopedBus } from '../../../service.ts';
+} from '../../../../protocol/contracts/executor.ts';
+import type { Claim } from '../../../../protocol/contracts/queue.ts';
+import type { JobManifest } from '../../../../protocol/jobs/job-manifest.ts';
+import { Semaphore } from '../../../../platform/runtime/semaphore.ts';
+import { Timer } from '../../../../platform/runtime/timer.ts';
+import type { ScopedBus } from '../../../../platform/service.ts';
 import type { HandoverReporter } from './handover-reporter.ts';
 import { ItemProgress } from './item-progress.ts';
 import type { LocalStates } from './local-states.ts';

@@ -1,9 +1,9 @@
 // Uploads the states of one run, and announces their checkpoints. A state is a list of chunks: a
 // full state, then increments. Each chunk is uploaded once, and those inherited from the previous
 // donor not at all.
-import { totalLength } from '../../../lib/bytes/buffer-list.ts';
-import type { ObjectId } from '../../../lib/ids.ts';
-import { withMerge, type Chain, type Merge } from '../../../protocol/checkpoints/chain.ts';
+import { totalLength } from '../../../../lib/bytes/buffer-list.ts';
+import type { ObjectId } from '../../../../lib/ids.ts';
+import { withMerge, type Chain, type Merge } from '../../../../protocol/checkpoints/chain.ts';
 import {
   chainOf,
   checkpointType,
@@ -11,12 +11,12 @@ import {
   type Checkpoint,
   type CheckpointPosition,
   type NewCheckpoint,
-} from '../../../protocol/checkpoints/checkpoint.ts';
-import { blocksContract } from '../../../protocol/contracts/blocks.ts';
-import { queueContract } from '../../../protocol/contracts/queue.ts';
-import type { JobManifest } from '../../../protocol/jobs/job-manifest.ts';
-import { jobTagOf } from '../../../protocol/objects/retention-record.ts';
-import type { Bus } from '../../../service.ts';
+} from '../../../../protocol/checkpoints/checkpoint.ts';
+import { blocksContract } from '../../../../protocol/contracts/blocks.ts';
+import { queueContract } from '../../../../protocol/contracts/queue.ts';
+import type { JobManifest } from '../../../../protocol/jobs/job-manifest.ts';
+import { jobTagOf } from '../../../../protocol/objects/retention-record.ts';
+import type { Bus } from '../../../../platform/service.ts';
 import { putChunk } from './put-chunk.ts';
 import { isCutOff, waitWhileCutOff } from './store-contact.ts';
 import type { CheckpointUploadBudget } from './upload-budget.ts';

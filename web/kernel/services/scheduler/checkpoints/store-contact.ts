@@ -1,12 +1,12 @@
 // Tells a donor that is alone from one that has lost contact with the stores for a job's states. A
 // tab that stalls for two seconds is suspected, but usually returns before it counts as gone.
-import type { IdentityId } from '../../../lib/ids.ts';
+import type { IdentityId } from '../../../../lib/ids.ts';
 import {
   membershipContract,
   storesForOthers,
   type GroupView,
-} from '../../../protocol/contracts/membership.ts';
-import type { Bus } from '../../../service.ts';
+} from '../../../../protocol/contracts/membership.ts';
+import type { Bus } from '../../../../platform/service.ts';
 
 function areAllSuspected({ self }: Bus, { members }: GroupView, owner: IdentityId): boolean {
   const stores = members.filter(

@@ -1,7 +1,7 @@
 // Plans the computed events that announce a result blob. Pure.
-import { intersect } from '../../../lib/collections/range-list.ts';
-import { failedRangesMax } from '../../../protocol/jobs/ledger-event.ts';
-import type { Range } from '../../../protocol/schemas.ts';
+import { intersect } from '../../../../lib/collections/range-list.ts';
+import { failedRangesMax } from '../../../../protocol/jobs/ledger-event.ts';
+import type { Range } from '../../../../protocol/schemas.ts';
 import type { RoundSpan } from '../spans.ts';
 
 export interface PlannedEvent {

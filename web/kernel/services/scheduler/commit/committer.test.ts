@@ -1,10 +1,10 @@
 // When a result is announced: the committer and the real durability service, among stubs.
 import { expect, test } from 'vitest';
-import { FaultError } from '../../../lib/outcome.ts';
-import { blocksContract } from '../../../protocol/contracts/blocks.ts';
-import { ledgerContract } from '../../../protocol/contracts/ledger.ts';
-import { membershipContract, type Member } from '../../../protocol/contracts/membership.ts';
-import { schedulerContract } from '../../../protocol/contracts/scheduler.ts';
+import { FaultError } from '../../../../lib/outcome.ts';
+import { blocksContract } from '../../../../protocol/contracts/blocks.ts';
+import { ledgerContract } from '../../../../protocol/contracts/ledger.ts';
+import { membershipContract, type Member } from '../../../../protocol/contracts/membership.ts';
+import { schedulerContract } from '../../../../protocol/contracts/scheduler.ts';
 import { serviceCatalogue } from '../../../service-catalogue.ts';
 import { DispatcherTab } from '../../../testing/connected-dispatchers.ts';
 import {

@@ -1,35 +1,35 @@
 // Commits the results of a run (rule 5): first the object, acknowledged by its stores, then the
 // event, acknowledged by members.
-import { backoffMs } from '../../../lib/async/backoff.ts';
-import { concatBytes, hexOf } from '../../../lib/bytes/bytes.ts';
-import type { EventId, JobId, ObjectId, RecordId } from '../../../lib/ids.ts';
-import { slicePacked, type Packed } from '../../../lib/bytes/packed-list.ts';
-import { nearHashOf } from '../../../protocol/jobs/compared-values.ts';
-import { decodeResultBlob } from '../../../formats/result-blob-codec.ts';
-import { isOutOfSpace, success, type Outcome } from '../../../lib/outcome.ts';
+import { backoffMs } from '../../../../lib/async/backoff.ts';
+import { concatBytes, hexOf } from '../../../../lib/bytes/bytes.ts';
+import type { EventId, JobId, ObjectId, RecordId } from '../../../../lib/ids.ts';
+import { slicePacked, type Packed } from '../../../../lib/bytes/packed-list.ts';
+import { nearHashOf } from '../../../../protocol/jobs/compared-values.ts';
+import { decodeResultBlob } from '../../../../protocol/formats/result-blob-codec.ts';
+import { isOutOfSpace, success, type Outcome } from '../../../../lib/outcome.ts';
 import {
   buffersPerMessageMax,
   expiryGraceMs,
   segmentBytes,
   slowTransferMsMax,
-} from '../../../limits.ts';
-import { blocksContract } from '../../../protocol/contracts/blocks.ts';
-import { durabilityContract } from '../../../protocol/contracts/durability.ts';
-import { ledgerContract } from '../../../protocol/contracts/ledger.ts';
-import type { EventBody } from '../../../protocol/jobs/ledger-event.ts';
-import { isVoted, type JobManifest } from '../../../protocol/jobs/job-manifest.ts';
-import { longestPhases, type Phase } from '../../../protocol/jobs/phases.ts';
-import type { Lane } from '../../../protocol/checkpoints/lane.ts';
-import { jobTagOf } from '../../../protocol/objects/retention-record.ts';
-import type { Range } from '../../../protocol/schemas.ts';
-import type { ServiceContext } from '../../../service.ts';
-import type { schedulerContract } from '../../../protocol/contracts/scheduler.ts';
+} from '../../../../protocol/limits.ts';
+import { blocksContract } from '../../../../protocol/contracts/blocks.ts';
+import { durabilityContract } from '../../../../protocol/contracts/durability.ts';
+import { ledgerContract } from '../../../../protocol/contracts/ledger.ts';
+import type { EventBody } from '../../../../protocol/jobs/ledger-event.ts';
+import { isVoted, type JobManifest } from '../../../../protocol/jobs/job-manifest.ts';
+import { longestPhases, type Phase } from '../../../../protocol/jobs/phases.ts';
+import type { Lane } from '../../../../protocol/checkpoints/lane.ts';
+import { jobTagOf } from '../../../../protocol/objects/retention-record.ts';
+import type { Range } from '../../../../protocol/schemas.ts';
+import type { ServiceContext } from '../../../../platform/service.ts';
+import type { schedulerContract } from '../../../../protocol/contracts/scheduler.ts';
 import { planComputedEvents, type PlannedEvent } from './commit-plan.ts';
 import type { RoundSpan } from '../spans.ts';
-import { encodeResultMetadata, resultType } from '../../../formats/result-metadata.ts';
-import type { ResourceUsage } from '../../../lib/usage/resource-usage.ts';
+import { encodeResultMetadata, resultType } from '../../../../protocol/formats/result-metadata.ts';
+import type { ResourceUsage } from '../../../../protocol/usage/resource-usage.ts';
 import type { JobBackoff } from '../selection/job-backoff.ts';
-import { noStorageMessage } from '../../../lib/jobs/activity.ts';
+import { noStorageMessage } from '../../../../protocol/jobs/activity.ts';
 import { patienceMs, retryMsMax, tickMs } from '../timing.ts';
 
 /**

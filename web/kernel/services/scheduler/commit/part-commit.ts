@@ -1,6 +1,6 @@
 // Commits a part's result blobs as its run produces them, and counts what was committed.
-import { countItems } from '../../../lib/collections/range-list.ts';
-import type { RunOutcome } from '../../../protocol/contracts/executor.ts';
+import { countItems } from '../../../../lib/collections/range-list.ts';
+import type { RunOutcome } from '../../../../protocol/contracts/executor.ts';
 import type { FinishedRun } from './committer.ts';
 
 export type ResultBlobs = RunOutcome['blobs'];

@@ -1,10 +1,10 @@
 // Asks the group which other donors could run a job. Offers do not tell: a donor with idle cores may
 // have excluded the job, or lack its runtime.
-import type { IdentityId, JobId } from '../../../lib/ids.ts';
-import type { Member } from '../../../protocol/contracts/membership.ts';
-import { schedulerContract } from '../../../protocol/contracts/scheduler.ts';
-import type { ExclusionCode } from '../../../protocol/donors/job-exclusions.ts';
-import type { Bus } from '../../../service.ts';
+import type { IdentityId, JobId } from '../../../../lib/ids.ts';
+import type { Member } from '../../../../protocol/contracts/membership.ts';
+import { schedulerContract } from '../../../../protocol/contracts/scheduler.ts';
+import type { ExclusionCode } from '../../../../protocol/donors/job-exclusions.ts';
+import type { Bus } from '../../../../platform/service.ts';
 import { pollTimeoutMs } from '../timing.ts';
 
 export interface AbleDonor {

@@ -1,6 +1,6 @@
 // Decides how a claim ends, from the outcome of its part. Pure.
-import { unreachable } from '../../../lib/unreachable.ts';
-import type { DecisionReason } from '../../../protocol/jobs/scheduling-decisions.ts';
+import { unreachable } from '../../../../lib/unreachable.ts';
+import type { DecisionReason } from '../../../../protocol/jobs/scheduling-decisions.ts';
 import { headStartMsMax, patienceMs, propagationMs } from '../timing.ts';
 
 /** By then any other donor with a free worker has claimed the part. */

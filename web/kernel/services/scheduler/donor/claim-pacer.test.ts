@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { Scope } from '../../../runtime/scope.ts';
+import { Scope } from '../../../../platform/runtime/scope.ts';
 import { VirtualClock } from '../../../testing/virtual-clock.ts';
 import { ClaimPacer, emptyQueuePauseMs, failedClaimPauseMs } from './claim-pacer.ts';
 

@@ -1,8 +1,8 @@
 // Paces claim attempts. A failed claim costs the holders work, so a pause follows. If the queue was
 // empty the pause is longer, but ends when a part becomes claimable. If no holder was contacted,
 // a claimable part ends any pause immediately.
-import type { Clock } from '../../../platform.ts';
-import { Timer } from '../../../runtime/timer.ts';
+import type { Clock } from '../../../../platform/ports.ts';
+import { Timer } from '../../../../platform/runtime/timer.ts';
 
 /** The minimum pause after a failed claim. */
 export const failedClaimPauseMs = 60;

@@ -3,12 +3,12 @@
 //   preparing --> queued --> running <--> paused
 //
 // From any of these it may go to `stopping`. Once its run has ended, it is `committing`.
-import { assert } from '../../../lib/assert.ts';
-import type { PeerId, RecordId } from '../../../lib/ids.ts';
-import type { Running } from '../../../protocol/contracts/executor.ts';
-import type { JobSummary } from '../../../protocol/contracts/ledger.ts';
-import type { Claim } from '../../../protocol/contracts/queue.ts';
-import type { Range } from '../../../protocol/schemas.ts';
+import { assert } from '../../../../lib/assert.ts';
+import type { PeerId, RecordId } from '../../../../lib/ids.ts';
+import type { Running } from '../../../../protocol/contracts/executor.ts';
+import type { JobSummary } from '../../../../protocol/contracts/ledger.ts';
+import type { Claim } from '../../../../protocol/contracts/queue.ts';
+import type { Range } from '../../../../protocol/schemas.ts';
 import type { OwnPart } from '../planning/donor-state.ts';
 import { countSpanItems, spansBefore, type UndecidedRange } from '../spans.ts';
 

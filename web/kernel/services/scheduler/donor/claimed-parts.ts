@@ -1,10 +1,10 @@
 // The parts that this tab has claimed. The scheduler stops their runs only through `stop`.
-import { assert } from '../../../lib/assert.ts';
-import { intersect } from '../../../lib/collections/range-list.ts';
-import type { JobId, RecordId } from '../../../lib/ids.ts';
-import { executorContract } from '../../../protocol/contracts/executor.ts';
-import type { Claim } from '../../../protocol/contracts/queue.ts';
-import type { ScopedBus } from '../../../service.ts';
+import { assert } from '../../../../lib/assert.ts';
+import { intersect } from '../../../../lib/collections/range-list.ts';
+import type { JobId, RecordId } from '../../../../lib/ids.ts';
+import { executorContract } from '../../../../protocol/contracts/executor.ts';
+import type { Claim } from '../../../../protocol/contracts/queue.ts';
+import type { ScopedBus } from '../../../../platform/service.ts';
 import type { DecisionLog } from '../decision-log.ts';
 import type { ClaimedPart, ReturnCause, StopCause } from './claimed-part.ts';
 

@@ -1,7 +1,7 @@
 // Counts what this tab has contributed since it was opened, and its current rate. It counts like
 // the receipts (receipt-store.ts): parts with at least one committed item, committed items, and all
 // worker time, whatever its outcome.
-import type { Contribution } from '../../../platform.ts';
+import type { Contribution } from '../../../../platform/ports.ts';
 
 export interface ContributionTotals extends Readonly<Omit<Contribution, 'failed'>> {
   readonly itemsPerSecond: number;

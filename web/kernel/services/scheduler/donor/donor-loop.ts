@@ -1,15 +1,15 @@
 // The donor's loop: after each event, carries out what `planDonor` decides. It hands claimed parts to
 // the part runner, and ends their claims. Claiming continues while other parts run and commit.
-import type { JobId, PeerId } from '../../../lib/ids.ts';
-import { staysWarm } from '../../../lib/jobs/runtimes.ts';
-import { unreachable } from '../../../lib/unreachable.ts';
+import type { JobId, PeerId } from '../../../../lib/ids.ts';
+import { staysWarm } from '../../../../protocol/jobs/runtimes.ts';
+import { unreachable } from '../../../../lib/unreachable.ts';
 import { pacedEvery } from '../../../pace.ts';
-import type { MemoryState, Running } from '../../../protocol/contracts/executor.ts';
-import type { JobSummary } from '../../../protocol/contracts/ledger.ts';
-import { queueContract, type Claim } from '../../../protocol/contracts/queue.ts';
-import type { ResourceState } from '../../../protocol/contracts/resources.ts';
-import type { schedulerContract } from '../../../protocol/contracts/scheduler.ts';
-import type { ServiceContext } from '../../../service.ts';
+import type { MemoryState, Running } from '../../../../protocol/contracts/executor.ts';
+import type { JobSummary } from '../../../../protocol/contracts/ledger.ts';
+import { queueContract, type Claim } from '../../../../protocol/contracts/queue.ts';
+import type { ResourceState } from '../../../../protocol/contracts/resources.ts';
+import type { schedulerContract } from '../../../../protocol/contracts/scheduler.ts';
+import type { ServiceContext } from '../../../../platform/service.ts';
 import { CheckpointManager } from '../checkpoints/checkpointer.ts';
 import { Committer } from '../commit/committer.ts';
 import type { DecisionLog } from '../decision-log.ts';

@@ -1,11 +1,11 @@
 // What the donor's components know of this tab and its group, as others last reported it.
-import { evictOldest } from '../../../lib/collections/evict-oldest.ts';
-import type { JobId, PeerId } from '../../../lib/ids.ts';
-import { hasEnded } from '../../../lib/jobs/terminal-states.ts';
-import { jobsPerIdentityMax } from '../../../limits.ts';
-import type { JobSummary } from '../../../protocol/contracts/ledger.ts';
-import type { Member } from '../../../protocol/contracts/membership.ts';
-import type { ResourceState } from '../../../protocol/contracts/resources.ts';
+import { evictOldest } from '../../../../lib/collections/evict-oldest.ts';
+import type { JobId, PeerId } from '../../../../lib/ids.ts';
+import { hasEnded } from '../../../../protocol/jobs/terminal-states.ts';
+import { jobsPerIdentityMax } from '../../../../protocol/limits.ts';
+import type { JobSummary } from '../../../../protocol/contracts/ledger.ts';
+import type { Member } from '../../../../protocol/contracts/membership.ts';
+import type { ResourceState } from '../../../../protocol/contracts/resources.ts';
 
 export class DonorView {
   jobs: ReadonlyMap<JobId, JobSummary> = new Map();

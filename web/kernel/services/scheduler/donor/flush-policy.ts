@@ -1,6 +1,6 @@
 // Decides when a run commits the items that it has finished so far. Parts are sized for seconds, so
 // this concerns only those that take much longer than planned. Pure.
-import type { PeerId } from '../../../lib/ids.ts';
+import type { PeerId } from '../../../../lib/ids.ts';
 import type { JobLoad } from '../load/group-load.ts';
 import { meanItemMs, type PartTiming } from '../load/item-times.ts';
 

@@ -1,14 +1,14 @@
 // Defers some items of a claimed part to other donors for a while: failed ones that another donor is
 // better placed to retry, those that take longer than this machine usually stays idle, and those
 // beyond the share of an implausibly fast donor.
-import { evictOldest } from '../../../lib/collections/evict-oldest.ts';
-import { uncovered } from '../../../lib/collections/uncovered-ranges.ts';
-import type { IdentityId, JobId, RecordId } from '../../../lib/ids.ts';
-import { speedLimitMsMax } from '../../../lib/jobs/implausible-speed.ts';
-import type { Clock } from '../../../platform.ts';
-import { isBarred, type JobSummary } from '../../../protocol/contracts/ledger.ts';
-import type { Member } from '../../../protocol/contracts/membership.ts';
-import type { Bus } from '../../../service.ts';
+import { evictOldest } from '../../../../lib/collections/evict-oldest.ts';
+import { uncovered } from '../../../../lib/collections/uncovered-ranges.ts';
+import type { IdentityId, JobId, RecordId } from '../../../../lib/ids.ts';
+import { speedLimitMsMax } from '../../../../protocol/jobs/implausible-speed.ts';
+import type { Clock } from '../../../../platform/ports.ts';
+import { isBarred, type JobSummary } from '../../../../protocol/contracts/ledger.ts';
+import type { Member } from '../../../../protocol/contracts/membership.ts';
+import type { Bus } from '../../../../platform/service.ts';
 import { findAbleDonors, otherDonors, type AbleDonor } from './able-donors.ts';
 import { undecidedSpansMax, type UndecidedItems } from '../look-up-undecided.ts';
 import { PausedDonors } from './paused-donors.ts';

@@ -11,18 +11,18 @@
 // the previous checkpoint if the state builds on that.
 //
 // Sending the last increment directly would be faster, but would need a recovery path of its own.
-import type { IdentityId, JobId, ObjectId, PeerId, RecordId } from '../../../lib/ids.ts';
-import { slowTransferMsMax } from '../../../limits.ts';
-import { objectsOf } from '../../../protocol/checkpoints/checkpoint.ts';
-import { executorContract } from '../../../protocol/contracts/executor.ts';
-import { queueContract } from '../../../protocol/contracts/queue.ts';
+import type { IdentityId, JobId, ObjectId, PeerId, RecordId } from '../../../../lib/ids.ts';
+import { slowTransferMsMax } from '../../../../protocol/limits.ts';
+import { objectsOf } from '../../../../protocol/checkpoints/checkpoint.ts';
+import { executorContract } from '../../../../protocol/contracts/executor.ts';
+import { queueContract } from '../../../../protocol/contracts/queue.ts';
 import {
   schedulerContract,
   statusRunsMax,
   type RunningItem,
-} from '../../../protocol/contracts/scheduler.ts';
-import { isStoppable } from '../../../protocol/jobs/job-manifest.ts';
-import type { ServiceContext } from '../../../service.ts';
+} from '../../../../protocol/contracts/scheduler.ts';
+import { isStoppable } from '../../../../protocol/jobs/job-manifest.ts';
+import type { ServiceContext } from '../../../../platform/service.ts';
 import type { CheckpointManager } from '../checkpoints/checkpointer.ts';
 import type { RunCheckpointer } from '../checkpoints/run-checkpointer.ts';
 import { mayMigrate } from '../job-predicates.ts';

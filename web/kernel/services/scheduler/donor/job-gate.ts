@@ -1,10 +1,10 @@
 // Gathers what `refusalOf` needs to know of this tab, and so tells which jobs it may run, or why none.
-import type { IdentityId, JobId } from '../../../lib/ids.ts';
-import type { MemoryShortfall } from '../../../lib/jobs/activity.ts';
-import type { TrafficAllowance } from '../../../lib/traffic-allowance.ts';
-import type { Platform } from '../../../platform.ts';
-import type { JobSummary } from '../../../protocol/contracts/ledger.ts';
-import type { ScopedBus } from '../../../service.ts';
+import type { IdentityId, JobId } from '../../../../lib/ids.ts';
+import type { MemoryShortfall } from '../../../../protocol/jobs/activity.ts';
+import type { TrafficAllowance } from '../../../../lib/traffic-allowance.ts';
+import type { Platform } from '../../../../platform/ports.ts';
+import type { JobSummary } from '../../../../protocol/contracts/ledger.ts';
+import type { ScopedBus } from '../../../../platform/service.ts';
 import { awaitsInput, hasUndecidedItems, isJobActive } from '../job-predicates.ts';
 import { commitsMax } from '../planning/claims.ts';
 import type { DonorJob } from '../planning/donor-state.ts';

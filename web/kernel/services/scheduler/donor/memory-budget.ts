@@ -1,14 +1,14 @@
 // Decides whether this tab has memory for another part of a job, given what its workers take, and
 // the data that its claimed parts hold: large items, and results that are waiting to be stored.
-import { evictOldest } from '../../../lib/collections/evict-oldest.ts';
-import type { JobId } from '../../../lib/ids.ts';
-import type { MemoryShortfall } from '../../../lib/jobs/activity.ts';
-import { itemCopies, segmentBytesMax } from '../../../limits.ts';
-import type { MemoryState } from '../../../protocol/contracts/executor.ts';
-import type { JobSummary } from '../../../protocol/contracts/ledger.ts';
-import { largeItemBytesOf } from '../../../protocol/jobs/job-manifest.ts';
+import { evictOldest } from '../../../../lib/collections/evict-oldest.ts';
+import type { JobId } from '../../../../lib/ids.ts';
+import type { MemoryShortfall } from '../../../../protocol/jobs/activity.ts';
+import { itemCopies, segmentBytesMax } from '../../../../protocol/limits.ts';
+import type { MemoryState } from '../../../../protocol/contracts/executor.ts';
+import type { JobSummary } from '../../../../protocol/contracts/ledger.ts';
+import { largeItemBytesOf } from '../../../../protocol/jobs/job-manifest.ts';
 import type { ResultBlobs } from '../commit/part-commit.ts';
-import { declaredMiBOf } from '../../../protocol/contracts/job-filter.ts';
+import { declaredMiBOf } from '../../../../protocol/contracts/job-filter.ts';
 import type { ClaimedParts } from './claimed-parts.ts';
 
 type BudgetedJob = Pick<JobSummary, 'id' | 'manifest'>;

@@ -2,14 +2,14 @@
 // items.
 //
 //   look up what is undecided --> run (the executor fetches while it waits for a slot) --> commit
-import { isShardable } from '../../../formats/job-rules.ts';
-import { totalLength } from '../../../lib/bytes/buffer-list.ts';
-import type { JobId } from '../../../lib/ids.ts';
-import { longRunMsMin, runTimeoutMs } from '../../../limits.ts';
-import { executorContract, type RunOutcome } from '../../../protocol/contracts/executor.ts';
-import type { schedulerContract } from '../../../protocol/contracts/scheduler.ts';
-import { isVoted } from '../../../protocol/jobs/job-manifest.ts';
-import type { ServiceContext } from '../../../service.ts';
+import { isShardable } from '../../../../protocol/formats/job-rules.ts';
+import { totalLength } from '../../../../lib/bytes/buffer-list.ts';
+import type { JobId } from '../../../../lib/ids.ts';
+import { longRunMsMin, runTimeoutMs } from '../../../../protocol/limits.ts';
+import { executorContract, type RunOutcome } from '../../../../protocol/contracts/executor.ts';
+import type { schedulerContract } from '../../../../protocol/contracts/scheduler.ts';
+import { isVoted } from '../../../../protocol/jobs/job-manifest.ts';
+import type { ServiceContext } from '../../../../platform/service.ts';
 import type { Verifier } from '../verification/verifier.ts';
 import type { Committer } from '../commit/committer.ts';
 import type { ClaimedPart } from './claimed-part.ts';
@@ -34,7 +34,7 @@ import { isFlushDue } from './flush-policy.ts';
 import { isUnreliable } from './retry-policy.ts';
 import { findAbleDonors } from './able-donors.ts';
 import type { PartOutcome } from './claim-ending.ts';
-import { countItems, subtract } from '../../../lib/collections/range-list.ts';
+import { countItems, subtract } from '../../../../lib/collections/range-list.ts';
 import { patienceMs } from '../timing.ts';
 
 interface PartRunnerDeps {

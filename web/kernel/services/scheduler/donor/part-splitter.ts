@@ -2,12 +2,12 @@
 // dies between any two. First the run is shortened, while the part still covers all its items. Then
 // the rest is appended as a new lineage. Once the run is committed the old part ends, because each
 // of its undecided items has another part.
-import { hull } from '../../../lib/collections/range-list.ts';
-import type { JobId } from '../../../lib/ids.ts';
-import { executorContract } from '../../../protocol/contracts/executor.ts';
-import { queueContract } from '../../../protocol/contracts/queue.ts';
-import type { schedulerContract } from '../../../protocol/contracts/scheduler.ts';
-import type { ServiceContext } from '../../../service.ts';
+import { hull } from '../../../../lib/collections/range-list.ts';
+import type { JobId } from '../../../../lib/ids.ts';
+import { executorContract } from '../../../../protocol/contracts/executor.ts';
+import { queueContract } from '../../../../protocol/contracts/queue.ts';
+import type { schedulerContract } from '../../../../protocol/contracts/scheduler.ts';
+import type { ServiceContext } from '../../../../platform/service.ts';
 import type { DecisionLog } from '../decision-log.ts';
 import { endAfter, rangesOf, spansFrom, splitIntoParts, type RoundSpan } from '../spans.ts';
 import { queueTimeoutMs } from '../timing.ts';

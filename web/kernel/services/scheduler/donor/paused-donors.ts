@@ -1,9 +1,9 @@
 // Remembers the donors of each job while their owners use their machines, or their tabs reload.
-import { evictOldest } from '../../../lib/collections/evict-oldest.ts';
-import type { IdentityId, JobId } from '../../../lib/ids.ts';
-import type { Clock } from '../../../platform.ts';
-import type { DonorTally } from '../../../protocol/contracts/ledger.ts';
-import type { Member } from '../../../protocol/contracts/membership.ts';
+import { evictOldest } from '../../../../lib/collections/evict-oldest.ts';
+import type { IdentityId, JobId } from '../../../../lib/ids.ts';
+import type { Clock } from '../../../../platform/ports.ts';
+import type { DonorTally } from '../../../../protocol/contracts/ledger.ts';
+import type { Member } from '../../../../protocol/contracts/membership.ts';
 import type { AbleDonor } from './able-donors.ts';
 
 const reloadMsMax = 30_000;

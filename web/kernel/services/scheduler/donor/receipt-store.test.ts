@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
-import { jobId } from '../../../lib/ids.ts';
-import { memoryStorage } from '../../../memory-storage.ts';
-import { receiptsMax, type Receipt } from '../../../protocol/contracts/scheduler.ts';
-import { Scope } from '../../../runtime/scope.ts';
+import { jobId } from '../../../../lib/ids.ts';
+import { memoryStorage } from '../../../../platform/memory-storage.ts';
+import { receiptsMax, type Receipt } from '../../../../protocol/contracts/scheduler.ts';
+import { Scope } from '../../../../platform/runtime/scope.ts';
 import { hexNumber, manifestOf } from '../../../testing/fake-jobs.ts';
 import { seededRandom } from '../../../testing/seeded-random.ts';
 import { VirtualClock } from '../../../testing/virtual-clock.ts';

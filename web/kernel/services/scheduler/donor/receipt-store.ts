@@ -1,12 +1,16 @@
 // Records what this machine has computed, job by job. Receipts are stored, shown and exportable, so
 // that donors can show what ran here and for whom.
 import * as v from 'valibot';
-import { evictOldest } from '../../../lib/collections/evict-oldest.ts';
-import type { Storage } from '../../../platform.ts';
-import type { RunOutcome } from '../../../protocol/contracts/executor.ts';
-import type { JobSummary } from '../../../protocol/contracts/ledger.ts';
-import { receiptSchema, receiptsMax, type Receipt } from '../../../protocol/contracts/scheduler.ts';
-import type { Scope } from '../../../runtime/scope.ts';
+import { evictOldest } from '../../../../lib/collections/evict-oldest.ts';
+import type { Storage } from '../../../../platform/ports.ts';
+import type { RunOutcome } from '../../../../protocol/contracts/executor.ts';
+import type { JobSummary } from '../../../../protocol/contracts/ledger.ts';
+import {
+  receiptSchema,
+  receiptsMax,
+  type Receipt,
+} from '../../../../protocol/contracts/scheduler.ts';
+import type { Scope } from '../../../../platform/runtime/scope.ts';
 
 export const receiptsKey = 'scheduler/receipts';
 /** The shortest interval between writes. */

@@ -4,9 +4,9 @@
 // Donors decide this because the fold cannot know who is online. A donor whose failures others
 // compute backs off. This protects only against a broken machine: a modified tab can still write
 // nine failures, just as it can write a wrong result to an unchecked job.
-import type { IdentityId } from '../../../lib/ids.ts';
-import { itemAttemptsMax } from '../../../limits.ts';
-import type { DonorTally } from '../../../protocol/contracts/ledger.ts';
+import type { IdentityId } from '../../../../lib/ids.ts';
+import { itemAttemptsMax } from '../../../../protocol/limits.ts';
+import type { DonorTally } from '../../../../protocol/contracts/ledger.ts';
 import type { AbleDonor } from './able-donors.ts';
 
 export interface RetryFacts {

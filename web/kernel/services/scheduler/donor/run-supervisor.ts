@@ -1,25 +1,25 @@
 // Keeps started runs going for as long as their results are needed, with or without a lease (rule
 // 4). It announces them, so that others do not repeat them, and asks the ledger when to stop them.
 // A run whose items this group no longer has is an orphan, for which `shards` requests a lease.
-import { hull, intersect, union } from '../../../lib/collections/range-list.ts';
-import type { JobId, RecordId } from '../../../lib/ids.ts';
-import { longRunMsMin } from '../../../limits.ts';
+import { hull, intersect, union } from '../../../../lib/collections/range-list.ts';
+import type { JobId, RecordId } from '../../../../lib/ids.ts';
+import { longRunMsMin } from '../../../../protocol/limits.ts';
 import {
   queueContract,
   announcedRunsMax,
   type AnnouncedRun,
-} from '../../../protocol/contracts/queue.ts';
-import type { schedulerContract } from '../../../protocol/contracts/scheduler.ts';
-import type { Range } from '../../../protocol/schemas.ts';
-import type { ServiceContext } from '../../../service.ts';
+} from '../../../../protocol/contracts/queue.ts';
+import type { schedulerContract } from '../../../../protocol/contracts/scheduler.ts';
+import type { Range } from '../../../../protocol/schemas.ts';
+import type { ServiceContext } from '../../../../platform/service.ts';
 import { rangesOf, wasSplit, type UndecidedRange } from '../spans.ts';
 import type { ClaimedPart } from './claimed-part.ts';
 import type { ClaimedParts } from './claimed-parts.ts';
 import { mayMigrate } from '../job-predicates.ts';
 import { lookUpUndecided } from '../look-up-undecided.ts';
 import { tickMs } from '../timing.ts';
-import { ledgerContract } from '../../../protocol/contracts/ledger.ts';
-import { executorContract } from '../../../protocol/contracts/executor.ts';
+import { ledgerContract } from '../../../../protocol/contracts/ledger.ts';
+import { executorContract } from '../../../../protocol/contracts/executor.ts';
 
 /** How long an orphan's results wait for the job's home. By then a standby has taken over. */
 const adoptionMsMax = 600_000;

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import type { IdentityId } from '../../../lib/ids.ts';
+import type { IdentityId } from '../../../../lib/ids.ts';
 import { itemsAllowed } from './speed-limit.ts';
 
 /** Each donor has computed four items of this duration, or none. The first one asks. */

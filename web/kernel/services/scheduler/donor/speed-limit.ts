@@ -3,9 +3,9 @@
 //
 // Speed is compared because such a job's results may differ from run to run. A part waits for five
 // minutes at most. This protects only against a broken machine, not a modified tab.
-import type { IdentityId } from '../../../lib/ids.ts';
-import { headStartItems, isImplausiblyFast } from '../../../lib/jobs/implausible-speed.ts';
-import type { DonorTally } from '../../../protocol/contracts/ledger.ts';
+import type { IdentityId } from '../../../../lib/ids.ts';
+import { headStartItems, isImplausiblyFast } from '../../../../protocol/jobs/implausible-speed.ts';
+import type { DonorTally } from '../../../../protocol/contracts/ledger.ts';
 
 export interface SpeedFacts {
   readonly self: IdentityId;

@@ -1,11 +1,11 @@
 // Reports in the ledger that a job's code cannot be loaded here. It reports once, because others
 // must confirm before the job fails. It reports again if they make no progress either, and soon if
 // there are no others.
-import type { JobId } from '../../../lib/ids.ts';
-import { itemAttemptsMax } from '../../../limits.ts';
-import type { Clock } from '../../../platform.ts';
-import { ledgerContract } from '../../../protocol/contracts/ledger.ts';
-import type { Bus } from '../../../service.ts';
+import type { JobId } from '../../../../lib/ids.ts';
+import { itemAttemptsMax } from '../../../../protocol/limits.ts';
+import type { Clock } from '../../../../platform/ports.ts';
+import { ledgerContract } from '../../../../protocol/contracts/ledger.ts';
+import type { Bus } from '../../../../platform/service.ts';
 import type { Committer } from '../commit/committer.ts';
 import type { JobBackoff } from '../selection/job-backoff.ts';
 import { propagationMs } from '../timing.ts';

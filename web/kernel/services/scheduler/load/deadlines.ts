@@ -1,7 +1,7 @@
 // Judges parts by their age (rule 7). Holders and owners might renew a lease for ever without
 // progress. A donor may lie about its run, so an announcement extends the wait but never ends it. Pure.
-import { countItems, overlap } from '../../../lib/collections/range-list.ts';
-import { partTargetMs } from '../../../limits.ts';
+import { countItems, overlap } from '../../../../lib/collections/range-list.ts';
+import { partTargetMs } from '../../../../protocol/limits.ts';
 import { patienceMs } from '../timing.ts';
 import type { PartLoad } from './group-load.ts';
 import type { PartTiming } from './item-times.ts';

@@ -1,7 +1,7 @@
 // The one model of the group's load, from which both planners decide: its workers, their speeds,
 // and each job's parts with their ages. Every member has its own, which lags by a second or so.
-import type { IdentityId, JobId, PeerId } from '../../../lib/ids.ts';
-import type { RecordView } from '../../../protocol/contracts/queue.ts';
+import type { IdentityId, JobId, PeerId } from '../../../../lib/ids.ts';
+import type { RecordView } from '../../../../protocol/contracts/queue.ts';
 import type { UndecidedRange } from '../spans.ts';
 import type { ItemTimes } from './item-times.ts';
 

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { itemMsMax } from '../../../limits.ts';
+import { itemMsMax } from '../../../../protocol/limits.ts';
 import { member } from '../../../testing/fake-member.ts';
 import { ItemTimes } from './item-times.ts';
 

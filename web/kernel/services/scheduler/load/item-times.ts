@@ -1,8 +1,8 @@
 // How long one job's items take, from the times in its results. A donor states those times itself,
 // so they may only order donors, and never exclude one.
-import { evictOldest } from '../../../lib/collections/evict-oldest.ts';
-import type { PeerId } from '../../../lib/ids.ts';
-import { groupPeersMax, itemMsMax } from '../../../limits.ts';
+import { evictOldest } from '../../../../lib/collections/evict-oldest.ts';
+import type { PeerId } from '../../../../lib/ids.ts';
+import { groupPeersMax, itemMsMax } from '../../../../protocol/limits.ts';
 
 /** A part that was run: how many items it had, and how long they took together in the sandbox. */
 export interface PartTiming {

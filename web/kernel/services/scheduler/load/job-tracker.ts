@@ -1,7 +1,7 @@
 // Follows one job's parts from survey to survey, which gives their ages.
-import { overlap } from '../../../lib/collections/range-list.ts';
-import type { PeerId, RecordId } from '../../../lib/ids.ts';
-import type { RecordView } from '../../../protocol/contracts/queue.ts';
+import { overlap } from '../../../../lib/collections/range-list.ts';
+import type { PeerId, RecordId } from '../../../../lib/ids.ts';
+import type { RecordView } from '../../../../protocol/contracts/queue.ts';
 import { wasSplit, type UndecidedRange } from '../spans.ts';
 import { Stopwatch } from '../stopwatch.ts';
 import { deadlineMsOf, judgeParts } from './deadlines.ts';

@@ -1,9 +1,9 @@
 // Builds the `GroupLoad` from what this tab observes.
-import { evictOldest } from '../../../lib/collections/evict-oldest.ts';
-import type { JobId, PeerId } from '../../../lib/ids.ts';
-import type { Clock } from '../../../platform.ts';
-import type { Member } from '../../../protocol/contracts/membership.ts';
-import { medianRttMs } from '../../../protocol/median-rtt.ts';
+import { evictOldest } from '../../../../lib/collections/evict-oldest.ts';
+import type { JobId, PeerId } from '../../../../lib/ids.ts';
+import type { Clock } from '../../../../platform/ports.ts';
+import type { Member } from '../../../../protocol/contracts/membership.ts';
+import { medianRttMs } from '../../../../protocol/median-rtt.ts';
 import { propagationMs } from '../timing.ts';
 import type { GroupLoad, MemberLoad } from './group-load.ts';
 import type { PartTiming } from './item-times.ts';

@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import type { Member } from '../../../protocol/contracts/membership.ts';
+import type { Member } from '../../../../protocol/contracts/membership.ts';
 import { member } from '../../../testing/fake-member.ts';
 import { LoadTracker } from '../load/load-tracker.ts';
 import { allocateMembers as allocate } from './allocation.ts';

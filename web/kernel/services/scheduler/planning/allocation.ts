@@ -1,6 +1,6 @@
 // Allocates members to a job. This is advice: a member that was not chosen does not claim ahead,
 // and the locks decide in any case. Pure.
-import type { PeerId } from '../../../lib/ids.ts';
+import type { PeerId } from '../../../../lib/ids.ts';
 import type { MemberLoad } from '../load/group-load.ts';
 
 /**

@@ -3,9 +3,9 @@
 //
 // Submitting, recovering lost work and retrying failed items are thus one mechanism. Parts are
 // appended incrementally, because only the first items reveal how long an item takes.
-import { uncovered } from '../../../lib/collections/uncovered-ranges.ts';
-import type { InputBatch } from '../../../protocol/jobs/job-manifest.ts';
-import type { Range } from '../../../protocol/schemas.ts';
+import { uncovered } from '../../../../lib/collections/uncovered-ranges.ts';
+import type { InputBatch } from '../../../../protocol/jobs/job-manifest.ts';
+import type { Range } from '../../../../protocol/schemas.ts';
 import { timingsMax, type PartTiming } from '../load/item-times.ts';
 import type { GroupLoad, JobLoad } from '../load/group-load.ts';
 import { countSpanItems, type RoundSpan } from '../spans.ts';

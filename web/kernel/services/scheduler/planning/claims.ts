@@ -1,6 +1,6 @@
 // Which parts a donor requests: one to run on each core, and one ahead. Pure.
-import type { IdentityId, JobId } from '../../../lib/ids.ts';
-import { staysWarm } from '../../../lib/jobs/runtimes.ts';
+import type { IdentityId, JobId } from '../../../../lib/ids.ts';
+import { staysWarm } from '../../../../protocol/jobs/runtimes.ts';
 import { favoursFastDonors, mayHaveWork } from '../job-predicates.ts';
 import { otherMembers, type GroupLoad } from '../load/group-load.ts';
 import { headStartMsMax, propagationMs } from '../timing.ts';

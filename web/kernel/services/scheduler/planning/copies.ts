@@ -6,18 +6,18 @@ import {
   overlap,
   subtract,
   type RangeList,
-} from '../../../lib/collections/range-list.ts';
-import type { PeerId } from '../../../lib/ids.ts';
-import { itemMsMax } from '../../../limits.ts';
-import type { JobSummary } from '../../../protocol/contracts/ledger.ts';
-import { hasCheckpoints } from '../../../protocol/jobs/job-manifest.ts';
+} from '../../../../lib/collections/range-list.ts';
+import type { PeerId } from '../../../../lib/ids.ts';
+import { itemMsMax } from '../../../../protocol/limits.ts';
+import type { JobSummary } from '../../../../protocol/contracts/ledger.ts';
+import { hasCheckpoints } from '../../../../protocol/jobs/job-manifest.ts';
 import {
   isWorthCopying,
   noTail,
   tailEntriesMax,
   type Straggler,
   type Tail,
-} from '../../../protocol/jobs/stragglers.ts';
+} from '../../../../protocol/jobs/stragglers.ts';
 import { favoursFastDonors } from '../job-predicates.ts';
 import { liveParts, type GroupLoad, type JobLoad, type PartLoad } from '../load/group-load.ts';
 import { rangesOf } from '../spans.ts';

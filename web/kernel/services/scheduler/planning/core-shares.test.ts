@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { identityId, recordId } from '../../../lib/ids.ts';
+import { identityId, recordId } from '../../../../lib/ids.ts';
 import { coreShareOf, partsBeyondShare } from './core-shares.ts';
 
 const submitter = (n: number) => identityId(String(n).repeat(64));

@@ -1,9 +1,9 @@
 // Divides a group's cores among submitters. Fair queueing acts only when a part is claimed, which is
 // not enough against parts that run for hours. Pure.
-import { hash53 } from '../../../lib/distributed/rendezvous-hashing.ts';
-import type { IdentityId, PeerId, RecordId } from '../../../lib/ids.ts';
-import { hasCheckpoints } from '../../../protocol/jobs/job-manifest.ts';
-import type { Range } from '../../../protocol/schemas.ts';
+import { hash53 } from '../../../../lib/distributed/rendezvous-hashing.ts';
+import type { IdentityId, PeerId, RecordId } from '../../../../lib/ids.ts';
+import { hasCheckpoints } from '../../../../protocol/jobs/job-manifest.ts';
+import type { Range } from '../../../../protocol/schemas.ts';
 import { hasUndecidedItems } from '../job-predicates.ts';
 import type { GroupLoad } from '../load/group-load.ts';
 import { patienceMs } from '../timing.ts';

@@ -1,6 +1,6 @@
 // What `planDonor` knows of its own tab, and the actions that it can take.
-import type { JobId, PeerId, RecordId } from '../../../lib/ids.ts';
-import type { JobSummary } from '../../../protocol/contracts/ledger.ts';
+import type { JobId, PeerId, RecordId } from '../../../../lib/ids.ts';
+import type { JobSummary } from '../../../../protocol/contracts/ledger.ts';
 import type { Refusal } from '../selection/eligibility.ts';
 
 export interface OwnPart {

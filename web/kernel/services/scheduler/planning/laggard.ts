@@ -1,8 +1,8 @@
 // Results are often read in order, so a job's first undecided part can hold up all the later ones.
 // If that part falls far behind, it gets a copy although other work is waiting. Its items may only
 // be long, so this risks one core of a job at a time. Pure.
-import type { PeerId } from '../../../lib/ids.ts';
-import type { Range } from '../../../protocol/schemas.ts';
+import type { PeerId } from '../../../../lib/ids.ts';
+import type { Range } from '../../../../protocol/schemas.ts';
 import { liveParts, type GroupLoad, type JobLoad } from '../load/group-load.ts';
 import { slowFactor } from '../load/item-times.ts';
 

@@ -1,10 +1,10 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { eventId, identityId, objectId } from '../../../lib/ids.ts';
-import { partTargetMs } from '../../../limits.ts';
-import { failedRangesMax } from '../../../protocol/jobs/ledger-event.ts';
-import type { JobInput } from '../../../protocol/jobs/job-manifest.ts';
-import type { Range } from '../../../protocol/schemas.ts';
+import { eventId, identityId, objectId } from '../../../../lib/ids.ts';
+import { partTargetMs } from '../../../../protocol/limits.ts';
+import { failedRangesMax } from '../../../../protocol/jobs/ledger-event.ts';
+import type { JobInput } from '../../../../protocol/jobs/job-manifest.ts';
+import type { Range } from '../../../../protocol/schemas.ts';
 import { manifestOf, someJob, summaryOf } from '../../../testing/fake-jobs.ts';
 import { planComputedEvents } from '../commit/commit-plan.ts';
 import { deadlineMsOf } from '../load/deadlines.ts';
@@ -12,7 +12,7 @@ import { timingsMax, type PartTiming } from '../load/item-times.ts';
 import { rangesOf } from '../spans.ts';
 import { nextPartSize, inputEnd, batchEnd, partMsOf } from './part-sizing.ts';
 import { partsAhead, planAppends, type AppendPlanInputs } from './append-plan.ts';
-import { uncovered } from '../../../lib/collections/uncovered-ranges.ts';
+import { uncovered } from '../../../../lib/collections/uncovered-ranges.ts';
 
 const hex = (n: number, digits = 64) => n.toString(16).padStart(digits, '0');
 const range: JobInput = { kind: 'range', items: 10_000_000, offset: 0 };

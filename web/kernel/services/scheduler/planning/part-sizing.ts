@@ -6,9 +6,9 @@ import {
   recordItemsMax,
   segmentBytes,
   shardPartTargetMs,
-} from '../../../limits.ts';
-import type { JobSummary } from '../../../protocol/contracts/ledger.ts';
-import { isVoted, type InputBatch, type JobInput } from '../../../protocol/jobs/job-manifest.ts';
+} from '../../../../protocol/limits.ts';
+import type { JobSummary } from '../../../../protocol/contracts/ledger.ts';
+import { isVoted, type InputBatch, type JobInput } from '../../../../protocol/jobs/job-manifest.ts';
 import type { GroupLoad, PartLoad } from '../load/group-load.ts';
 import { meanItemMs, totalOf, type PartTiming } from '../load/item-times.ts';
 

@@ -1,7 +1,7 @@
 // Decides what a donor does next with its parts and workers. The rules apply in order, and a part
 // that one rule has dealt with is left alone by the later ones. Pure.
-import { assert } from '../../../lib/assert.ts';
-import type { PeerId } from '../../../lib/ids.ts';
+import { assert } from '../../../../lib/assert.ts';
+import type { PeerId } from '../../../../lib/ids.ts';
 import { mayMigrate } from '../job-predicates.ts';
 import { otherMembers, type GroupLoad } from '../load/group-load.ts';
 import { patienceMs, retryMsMax } from '../timing.ts';

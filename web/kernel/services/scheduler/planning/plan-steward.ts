@@ -1,19 +1,19 @@
 // Decides what a job's steward does next (rules 7 and 8). Every member plans for every job, and
 // waits its turn. Pure.
-import { assert } from '../../../lib/assert.ts';
+import { assert } from '../../../../lib/assert.ts';
 import {
   countItems,
   intersect,
   overlap,
   subtract,
   union,
-} from '../../../lib/collections/range-list.ts';
-import { rendezvousRank } from '../../../lib/distributed/rendezvous-hashing.ts';
-import type { JobId, PeerId } from '../../../lib/ids.ts';
-import { stewardDelayMs } from '../../../limits.ts';
-import type { JobSummary } from '../../../protocol/contracts/ledger.ts';
-import { isVoted, type InputBatch } from '../../../protocol/jobs/job-manifest.ts';
-import type { Range } from '../../../protocol/schemas.ts';
+} from '../../../../lib/collections/range-list.ts';
+import { rendezvousRank } from '../../../../lib/distributed/rendezvous-hashing.ts';
+import type { JobId, PeerId } from '../../../../lib/ids.ts';
+import { stewardDelayMs } from '../../../../protocol/limits.ts';
+import type { JobSummary } from '../../../../protocol/contracts/ledger.ts';
+import { isVoted, type InputBatch } from '../../../../protocol/jobs/job-manifest.ts';
+import type { Range } from '../../../../protocol/schemas.ts';
 import { liveParts, type GroupLoad, type JobLoad } from '../load/group-load.ts';
 import { rangesOf } from '../spans.ts';
 import { propagationMs } from '../timing.ts';

@@ -1,10 +1,10 @@
 // Work shedding: what a busy donor gives up while other workers, remote or its own, are idle. That
 // is either whole parts that it has not started, or the unstarted items of its longest part, in
 // equal shares for itself and the idle workers. Pure.
-import { rendezvousRank } from '../../../lib/distributed/rendezvous-hashing.ts';
-import { staysWarm } from '../../../lib/jobs/runtimes.ts';
-import { longRunMsMin } from '../../../limits.ts';
-import { isVoted } from '../../../protocol/jobs/job-manifest.ts';
+import { rendezvousRank } from '../../../../lib/distributed/rendezvous-hashing.ts';
+import { staysWarm } from '../../../../protocol/jobs/runtimes.ts';
+import { longRunMsMin } from '../../../../protocol/limits.ts';
+import { isVoted } from '../../../../protocol/jobs/job-manifest.ts';
 import { otherMembers, type GroupLoad } from '../load/group-load.ts';
 import { meanItemMs } from '../load/item-times.ts';
 import { propagationMs } from '../timing.ts';

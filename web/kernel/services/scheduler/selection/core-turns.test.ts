@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { recordId } from '../../../lib/ids.ts';
+import { recordId } from '../../../../lib/ids.ts';
 import { hexNumber, someJob as job } from '../../../testing/fake-jobs.ts';
 import { patienceMs } from '../timing.ts';
 import { CoreTurns, turnMsMax } from './core-turns.ts';

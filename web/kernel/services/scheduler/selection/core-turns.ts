@@ -1,6 +1,6 @@
 // Lets a job keep a core until it has repaid starting an interpreter there. Fair queueing decides
 // whose turn begins, and charges all of it, so turns change only how often submitters alternate.
-import type { JobId, RecordId } from '../../../lib/ids.ts';
+import type { JobId, RecordId } from '../../../../lib/ids.ts';
 import { patienceMs } from '../timing.ts';
 
 /**

@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
-import { identityId, jobId } from '../../../lib/ids.ts';
-import type { Limits, ResourceState } from '../../../protocol/contracts/resources.ts';
-import type { JobManifest } from '../../../protocol/jobs/job-manifest.ts';
-import type { ReasonCode } from '../../../protocol/donors/idle-reasons.ts';
+import { identityId, jobId } from '../../../../lib/ids.ts';
+import type { Limits, ResourceState } from '../../../../protocol/contracts/resources.ts';
+import type { JobManifest } from '../../../../protocol/jobs/job-manifest.ts';
+import type { ReasonCode } from '../../../../protocol/donors/idle-reasons.ts';
 import { someGroup } from '../../../testing/fake-jobs.ts';
 import { fakeResourceState } from '../../../testing/fake-resources.ts';
 import { refusalOf, type EligibilityFacts } from './eligibility.ts';

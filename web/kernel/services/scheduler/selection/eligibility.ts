@@ -1,11 +1,11 @@
 // Decides whether this tab may claim a part of a job, and why not. Pure.
-import type { IdentityId } from '../../../lib/ids.ts';
-import type { JobSummary } from '../../../protocol/contracts/ledger.ts';
-import type { ResourceState } from '../../../protocol/contracts/resources.ts';
-import type { ExclusionCode } from '../../../protocol/donors/job-exclusions.ts';
-import type { ReasonCode } from '../../../protocol/donors/idle-reasons.ts';
-import { isVoted } from '../../../protocol/jobs/job-manifest.ts';
-import { filterReasonOf } from '../../../protocol/contracts/job-filter.ts';
+import type { IdentityId } from '../../../../lib/ids.ts';
+import type { JobSummary } from '../../../../protocol/contracts/ledger.ts';
+import type { ResourceState } from '../../../../protocol/contracts/resources.ts';
+import type { ExclusionCode } from '../../../../protocol/donors/job-exclusions.ts';
+import type { ReasonCode } from '../../../../protocol/donors/idle-reasons.ts';
+import { isVoted } from '../../../../protocol/jobs/job-manifest.ts';
+import { filterReasonOf } from '../../../../protocol/contracts/job-filter.ts';
 
 /** Why this tab is backing off from a job. */
 export type JobBackoffCode = Extract<

@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { identityId, jobId, type IdentityId } from '../../../lib/ids.ts';
+import { identityId, jobId, type IdentityId } from '../../../../lib/ids.ts';
 import { FairShare, type FairShareDebit } from './fair-share.ts';
 
 const hex = (n: number, digits = 64) => n.toString(16).padStart(digits, '0');

@@ -2,8 +2,8 @@
 // and Cheng, "Start-time Fair Queueing" (SIGCOMM 1996), in two levels. Each submitter that this
 // donor follows, itself included, has its own share; all others split one share equally, however
 // many jobs they have. `JobShares` divides a submitter's share among their jobs.
-import { groupBy } from '../../../lib/collections/group-by.ts';
-import type { IdentityId } from '../../../lib/ids.ts';
+import { groupBy } from '../../../../lib/collections/group-by.ts';
+import type { IdentityId } from '../../../../lib/ids.ts';
 
 interface BackloggedJob {
   readonly manifest: { readonly submitter: IdentityId };

@@ -1,7 +1,7 @@
 // Tracks the jobs that this tab skips for a while, because something went wrong with them here.
-import { backoffMs } from '../../../lib/async/backoff.ts';
-import type { JobId } from '../../../lib/ids.ts';
-import type { Clock } from '../../../platform.ts';
+import { backoffMs } from '../../../../lib/async/backoff.ts';
+import type { JobId } from '../../../../lib/ids.ts';
+import type { Clock } from '../../../../platform/ports.ts';
 import type { JobBackoffCode } from './eligibility.ts';
 
 interface BackoffEntry {

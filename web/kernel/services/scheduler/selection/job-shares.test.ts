@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { jobId } from '../../../lib/ids.ts';
+import { jobId } from '../../../../lib/ids.ts';
 import { hexNumber, someIdentity } from '../../../testing/fake-jobs.ts';
 import { JobShares, type SharingJob } from './job-shares.ts';
 

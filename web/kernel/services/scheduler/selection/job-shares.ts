@@ -2,13 +2,13 @@
 // use. Jobs of equal priority share the time by smooth weighted round-robin: each part's time is
 // credited to those that wait, and charged to the one that ran. So small jobs end first, and yet
 // none starves.
-import { groupBy } from '../../../lib/collections/group-by.ts';
-import type { JobId } from '../../../lib/ids.ts';
-import { undecidedCount, type ItemCounts } from '../../../lib/jobs/item-counts.ts';
-import { staysWarm } from '../../../lib/jobs/runtimes.ts';
-import { sizeClassOf } from '../../../lib/jobs/size-class.ts';
-import { partTargetMs, partTargetMsMax } from '../../../limits.ts';
-import type { JobSummary } from '../../../protocol/contracts/ledger.ts';
+import { groupBy } from '../../../../lib/collections/group-by.ts';
+import type { JobId } from '../../../../lib/ids.ts';
+import { undecidedCount, type ItemCounts } from '../../../../protocol/jobs/item-counts.ts';
+import { staysWarm } from '../../../../protocol/jobs/runtimes.ts';
+import { sizeClassOf } from '../../../../protocol/jobs/size-class.ts';
+import { partTargetMs, partTargetMsMax } from '../../../../protocol/limits.ts';
+import type { JobSummary } from '../../../../protocol/contracts/ledger.ts';
 
 export type SharingJob = Pick<JobSummary, 'id' | 'priority' | 'sharding' | 'open'> &
   ItemCounts & {

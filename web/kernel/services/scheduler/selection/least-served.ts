@@ -1,7 +1,7 @@
 // Breaks the ties of fair queueing. Each donor counts only its own time, so donors that chose
 // independently would serve some submitters several times before others got a turn. Pure.
-import { hash53 } from '../../../lib/distributed/rendezvous-hashing.ts';
-import type { JobId } from '../../../lib/ids.ts';
+import { hash53 } from '../../../../lib/distributed/rendezvous-hashing.ts';
+import type { JobId } from '../../../../lib/ids.ts';
 import type { GroupLoad } from '../load/group-load.ts';
 
 /**

@@ -1,7 +1,7 @@
 // Notifies the members whose allocation to one job has changed, and remembers who declines.
-import type { JobId, PeerId } from '../../../lib/ids.ts';
-import { schedulerContract } from '../../../protocol/contracts/scheduler.ts';
-import type { ScopedBus } from '../../../service.ts';
+import type { JobId, PeerId } from '../../../../lib/ids.ts';
+import { schedulerContract } from '../../../../protocol/contracts/scheduler.ts';
+import type { ScopedBus } from '../../../../platform/service.ts';
 import { patienceMs } from '../timing.ts';
 
 export class Allocator {

@@ -1,12 +1,12 @@
 // Reads a job's undecided items, records and item times from this tab's ledger and queue.
-import { hull } from '../../../lib/collections/range-list.ts';
-import type { JobId, PeerId } from '../../../lib/ids.ts';
-import { success, type Outcome } from '../../../lib/outcome.ts';
-import { queueContract } from '../../../protocol/contracts/queue.ts';
-import { ledgerContract, type JobSummary } from '../../../protocol/contracts/ledger.ts';
-import type { InputBatch } from '../../../protocol/jobs/job-manifest.ts';
-import type { Range } from '../../../protocol/schemas.ts';
-import type { Bus } from '../../../service.ts';
+import { hull } from '../../../../lib/collections/range-list.ts';
+import type { JobId, PeerId } from '../../../../lib/ids.ts';
+import { success, type Outcome } from '../../../../lib/outcome.ts';
+import { queueContract } from '../../../../protocol/contracts/queue.ts';
+import { ledgerContract, type JobSummary } from '../../../../protocol/contracts/ledger.ts';
+import type { InputBatch } from '../../../../protocol/jobs/job-manifest.ts';
+import type { Range } from '../../../../protocol/schemas.ts';
+import type { Bus } from '../../../../platform/service.ts';
 import type { PartTiming } from '../load/item-times.ts';
 import type { LoadTracker } from '../load/load-tracker.ts';
 import { rangesOf } from '../spans.ts';

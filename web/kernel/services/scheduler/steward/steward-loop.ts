@@ -1,19 +1,19 @@
 // The steward's loop (rule 8): surveys each open job, and carries out what `planSteward` decides.
-import { hull } from '../../../lib/collections/range-list.ts';
-import type { GroupId, JobId } from '../../../lib/ids.ts';
-import { FaultError, unwrap } from '../../../lib/outcome.ts';
-import { queueContract } from '../../../protocol/contracts/queue.ts';
-import type { GroupsView } from '../../../protocol/contracts/groups.ts';
+import { hull } from '../../../../lib/collections/range-list.ts';
+import type { GroupId, JobId } from '../../../../lib/ids.ts';
+import { FaultError, unwrap } from '../../../../lib/outcome.ts';
+import { queueContract } from '../../../../protocol/contracts/queue.ts';
+import type { GroupsView } from '../../../../protocol/contracts/groups.ts';
 import {
   ledgerContract,
   runsElsewhere,
   type JobSummary,
-} from '../../../protocol/contracts/ledger.ts';
-import type { InputBatch } from '../../../protocol/jobs/job-manifest.ts';
-import type { Range } from '../../../protocol/schemas.ts';
-import { Timer } from '../../../runtime/timer.ts';
-import type { ScopedBus } from '../../../service.ts';
-import type { Platform } from '../../../platform.ts';
+} from '../../../../protocol/contracts/ledger.ts';
+import type { InputBatch } from '../../../../protocol/jobs/job-manifest.ts';
+import type { Range } from '../../../../protocol/schemas.ts';
+import { Timer } from '../../../../platform/runtime/timer.ts';
+import type { ScopedBus } from '../../../../platform/service.ts';
+import type { Platform } from '../../../../platform/ports.ts';
 import type { DecisionLog } from '../decision-log.ts';
 import { isJobActive } from '../job-predicates.ts';
 import { liveParts, type GroupLoad } from '../load/group-load.ts';

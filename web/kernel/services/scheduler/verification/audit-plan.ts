@@ -4,19 +4,19 @@ import {
   auditSampleSize,
   auditSamplesMax,
   drawSample,
-} from '../../../lib/verification/audit-sample.ts';
-import type { IdentityId } from '../../../lib/ids.ts';
-import { countItems, intersect, subtract, union } from '../../../lib/collections/range-list.ts';
-import { auditExcludedMax, partTargetMs } from '../../../limits.ts';
-import type { DecidedSpan } from '../../../protocol/contracts/ledger.ts';
+} from '../../../../protocol/verification/audit-sample.ts';
+import type { IdentityId } from '../../../../lib/ids.ts';
+import { countItems, intersect, subtract, union } from '../../../../lib/collections/range-list.ts';
+import { auditExcludedMax, partTargetMs } from '../../../../protocol/limits.ts';
+import type { DecidedSpan } from '../../../../protocol/contracts/ledger.ts';
 import {
   acceptedSpansMax,
   failedRangesMax,
   type AuditState,
   type EventBody,
-} from '../../../protocol/jobs/ledger-event.ts';
-import { wrongMaxOf, type JobManifest } from '../../../protocol/jobs/job-manifest.ts';
-import type { Range } from '../../../protocol/schemas.ts';
+} from '../../../../protocol/jobs/ledger-event.ts';
+import { wrongMaxOf, type JobManifest } from '../../../../protocol/jobs/job-manifest.ts';
+import type { Range } from '../../../../protocol/schemas.ts';
 
 const batchItemsMax = 256;
 

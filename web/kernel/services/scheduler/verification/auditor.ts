@@ -1,27 +1,27 @@
 // Audits this identity's own jobs (rule 17): recomputes a sample of the donors' results, then
 // accepts them all or voids some.
-import { concatBytes, hexOf } from '../../../lib/bytes/bytes.ts';
-import { resultBlobBytesMaxOf } from '../../../lib/jobs/item-size.ts';
-import type { IdentityId, JobId, ObjectId } from '../../../lib/ids.ts';
-import { FaultError, unwrap } from '../../../lib/outcome.ts';
-import { slicePacked } from '../../../lib/bytes/packed-list.ts';
-import { announcedIn } from '../../../lib/verification/result-hash.ts';
-import { intersect, union } from '../../../lib/collections/range-list.ts';
-import { decodeResultBlob } from '../../../formats/result-blob-codec.ts';
-import type { ResultBlob } from '../../../lib/jobs/result-blob.ts';
-import { comparedValues } from '../../../protocol/jobs/compared-values.ts';
-import { slowTransferMsMax } from '../../../limits.ts';
-import { blocksContract } from '../../../protocol/contracts/blocks.ts';
+import { concatBytes, hexOf } from '../../../../lib/bytes/bytes.ts';
+import { resultBlobBytesMaxOf } from '../../../../protocol/jobs/item-size.ts';
+import type { IdentityId, JobId, ObjectId } from '../../../../lib/ids.ts';
+import { FaultError, unwrap } from '../../../../lib/outcome.ts';
+import { slicePacked } from '../../../../lib/bytes/packed-list.ts';
+import { announcedIn } from '../../../../protocol/jobs/result-hash.ts';
+import { intersect, union } from '../../../../lib/collections/range-list.ts';
+import { decodeResultBlob } from '../../../../protocol/formats/result-blob-codec.ts';
+import type { ResultBlob } from '../../../../protocol/jobs/result-blob.ts';
+import { comparedValues } from '../../../../protocol/jobs/compared-values.ts';
+import { slowTransferMsMax } from '../../../../protocol/limits.ts';
+import { blocksContract } from '../../../../protocol/contracts/blocks.ts';
 import {
   ledgerContract,
   type DecidedSpan,
   type JobSummary,
-} from '../../../protocol/contracts/ledger.ts';
-import type { schedulerContract } from '../../../protocol/contracts/scheduler.ts';
-import { type JobManifest } from '../../../protocol/jobs/job-manifest.ts';
-import type { Range } from '../../../protocol/schemas.ts';
-import { Reconciler } from '../../../runtime/reconciler.ts';
-import type { ServiceContext } from '../../../service.ts';
+} from '../../../../protocol/contracts/ledger.ts';
+import type { schedulerContract } from '../../../../protocol/contracts/scheduler.ts';
+import { type JobManifest } from '../../../../protocol/jobs/job-manifest.ts';
+import type { Range } from '../../../../protocol/schemas.ts';
+import { Reconciler } from '../../../../platform/runtime/reconciler.ts';
+import type { ServiceContext } from '../../../../platform/service.ts';
 import {
   authorsOf,
   auditBatchesOf,
@@ -35,7 +35,7 @@ import {
 import type { CheckRunner } from './check-runner.ts';
 import type { Committer } from '../commit/committer.ts';
 import { patienceMs, propagationMs, retryMsMax } from '../timing.ts';
-import { undecidedCount } from '../../../lib/jobs/item-counts.ts';
+import { undecidedCount } from '../../../../protocol/jobs/item-counts.ts';
 
 /** An open job is audited whenever it has caught up, or has this many samples' worth of results. */
 const samplesPerBatch = 10;

@@ -1,20 +1,20 @@
 // Executes runs that check the work of others. They have no claim, so they are stopped and
 // accounted for here.
-import { equalBytes, hexOf } from '../../../lib/bytes/bytes.ts';
-import { recordId, type JobId, type RecordId } from '../../../lib/ids.ts';
-import { slicePacked } from '../../../lib/bytes/packed-list.ts';
-import { decodeResultBlob } from '../../../formats/result-blob-codec.ts';
-import { encodeValue } from '../../../lib/encoding/value-codec.ts';
-import { runTimeoutMs } from '../../../limits.ts';
+import { equalBytes, hexOf } from '../../../../lib/bytes/bytes.ts';
+import { recordId, type JobId, type RecordId } from '../../../../lib/ids.ts';
+import { slicePacked } from '../../../../lib/bytes/packed-list.ts';
+import { decodeResultBlob } from '../../../../protocol/formats/result-blob-codec.ts';
+import { encodeValue } from '../../../../lib/encoding/value-codec.ts';
+import { runTimeoutMs } from '../../../../protocol/limits.ts';
 import {
   executorContract,
   type Check,
   type RunOutcome,
-} from '../../../protocol/contracts/executor.ts';
-import type { JobSummary } from '../../../protocol/contracts/ledger.ts';
-import type { schedulerContract } from '../../../protocol/contracts/scheduler.ts';
-import type { Range } from '../../../protocol/schemas.ts';
-import type { ServiceContext } from '../../../service.ts';
+} from '../../../../protocol/contracts/executor.ts';
+import type { JobSummary } from '../../../../protocol/contracts/ledger.ts';
+import type { schedulerContract } from '../../../../protocol/contracts/scheduler.ts';
+import type { Range } from '../../../../protocol/schemas.ts';
+import type { ServiceContext } from '../../../../platform/service.ts';
 import type { FinishedRun } from '../commit/committer.ts';
 
 export interface CheckRunnerHost {

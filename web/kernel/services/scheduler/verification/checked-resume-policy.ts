@@ -5,21 +5,21 @@
 //
 //   taken over --o--o--o==o--o--o--> furthest checkpoint --> this tab computes the rest
 //                      drawn here, after all of them were signed
-import type { IdentityId } from '../../../lib/ids.ts';
-import { intervalMs, laneAuthorsMax } from '../../../limits.ts';
-import { objectsOf, type Checkpoint } from '../../../protocol/checkpoints/checkpoint.ts';
-import type { JobSummary } from '../../../protocol/contracts/ledger.ts';
-import { queueContract } from '../../../protocol/contracts/queue.ts';
-import type { schedulerContract } from '../../../protocol/contracts/scheduler.ts';
-import { isOwnMachine, quorumOf } from '../../../protocol/jobs/job-manifest.ts';
-import type { Lane } from '../../../protocol/checkpoints/lane.ts';
-import type { ServiceContext } from '../../../service.ts';
+import type { IdentityId } from '../../../../lib/ids.ts';
+import { intervalMs, laneAuthorsMax } from '../../../../protocol/limits.ts';
+import { objectsOf, type Checkpoint } from '../../../../protocol/checkpoints/checkpoint.ts';
+import type { JobSummary } from '../../../../protocol/contracts/ledger.ts';
+import { queueContract } from '../../../../protocol/contracts/queue.ts';
+import type { schedulerContract } from '../../../../protocol/contracts/scheduler.ts';
+import { isOwnMachine, quorumOf } from '../../../../protocol/jobs/job-manifest.ts';
+import type { Lane } from '../../../../protocol/checkpoints/lane.ts';
+import type { ServiceContext } from '../../../../platform/service.ts';
 import { checkVerdictOf, type CheckRunner } from './check-runner.ts';
 import type { Committer } from '../commit/committer.ts';
 import { chooseLane, type LaneFacts } from './choose-lane.ts';
 import type { ResumePolicy } from '../checkpoints/run-checkpointer.ts';
 import type { UndecidedRange } from '../spans.ts';
-import { hasLanes } from '../../../formats/job-rules.ts';
+import { hasLanes } from '../../../../protocol/formats/job-rules.ts';
 
 export class CheckedResumePolicy implements ResumePolicy {
   /** A check was stopped. The part has to be released, or its item would restart for nothing. */

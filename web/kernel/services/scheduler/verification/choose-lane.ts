@@ -1,11 +1,11 @@
 // Chooses which lane of a long checked item a donor serves (rule 14). Each required copy is a lane,
 // and any donor may resume one from its checkpoint. Results confirm each other only if their lanes
 // share no author, so no donor serves two. Pure.
-import type { IdentityId } from '../../../lib/ids.ts';
-import { laneAuthorsMax } from '../../../limits.ts';
-import { laneKeyOf, type Checkpoint } from '../../../protocol/checkpoints/checkpoint.ts';
-import type { Lane } from '../../../protocol/checkpoints/lane.ts';
-import type { PartVotes } from '../../../protocol/jobs/votes.ts';
+import type { IdentityId } from '../../../../lib/ids.ts';
+import { laneAuthorsMax } from '../../../../protocol/limits.ts';
+import { laneKeyOf, type Checkpoint } from '../../../../protocol/checkpoints/checkpoint.ts';
+import type { Lane } from '../../../../protocol/checkpoints/lane.ts';
+import type { PartVotes } from '../../../../protocol/jobs/votes.ts';
 
 export interface LaneFacts {
   readonly self: IdentityId;

@@ -1,23 +1,23 @@
 // Commit-reveal voting for checked jobs (rule 14). For most results this tab first publishes only a
 // salted hash, the seal, and reveals the result once enough others have sealed theirs. If the tab
 // closes before that, its seal is void and another donor computes the part.
-import type { EventId, JobId, RecordId } from '../../../lib/ids.ts';
-import { totalLength } from '../../../lib/bytes/buffer-list.ts';
-import { wasStopped } from '../../../lib/jobs/terminal-states.ts';
-import { sealedAheadBytesMax, sealedAheadMax } from '../../../limits.ts';
-import { ledgerContract, type JobSummary } from '../../../protocol/contracts/ledger.ts';
-import type { PartVotes } from '../../../protocol/jobs/votes.ts';
-import { sealSaltBytes, sealsNamedMax } from '../../../protocol/jobs/ledger-event.ts';
+import type { EventId, JobId, RecordId } from '../../../../lib/ids.ts';
+import { totalLength } from '../../../../lib/bytes/buffer-list.ts';
+import { wasStopped } from '../../../../protocol/jobs/terminal-states.ts';
+import { sealedAheadBytesMax, sealedAheadMax } from '../../../../protocol/limits.ts';
+import { ledgerContract, type JobSummary } from '../../../../protocol/contracts/ledger.ts';
+import type { PartVotes } from '../../../../protocol/jobs/votes.ts';
+import { sealSaltBytes, sealsNamedMax } from '../../../../protocol/jobs/ledger-event.ts';
 import {
   isOwnMachine,
   quorumOf,
   sealedHashOf,
   type JobManifest,
-} from '../../../protocol/jobs/job-manifest.ts';
-import type { schedulerContract } from '../../../protocol/contracts/scheduler.ts';
-import type { Range } from '../../../protocol/schemas.ts';
-import type { ServiceContext } from '../../../service.ts';
-import { saltStatement, sealOf } from '../../../lib/verification/result-seal.ts';
+} from '../../../../protocol/jobs/job-manifest.ts';
+import type { schedulerContract } from '../../../../protocol/contracts/scheduler.ts';
+import type { Range } from '../../../../protocol/schemas.ts';
+import type { ServiceContext } from '../../../../platform/service.ts';
+import { saltStatement, sealOf } from '../../../../protocol/verification/result-seal.ts';
 import type { PlannedResult, Committer, FinishedRun } from '../commit/committer.ts';
 import type { CheckedResumePolicy } from './checked-resume-policy.ts';
 import type { SpotChecks } from './spot-checks.ts';

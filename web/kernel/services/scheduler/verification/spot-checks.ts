@@ -5,22 +5,22 @@
 //   comparison     run the job's comparator on this tab's result and a differing one
 //   second run     a quorum contradicts the submitter's machine, which is this one
 //   tie            the results reach no quorum, and no further donor can break the tie
-import type { IdentityId, JobId } from '../../../lib/ids.ts';
-import { rendezvousRank } from '../../../lib/distributed/rendezvous-hashing.ts';
-import { spotCheckShare } from '../../../limits.ts';
-import { ledgerContract, type JobSummary } from '../../../protocol/contracts/ledger.ts';
-import type { ClosingCheck, Comparison } from '../../../protocol/jobs/votes.ts';
-import { schedulerContract } from '../../../protocol/contracts/scheduler.ts';
-import { comparatorErrorCharsMax } from '../../../protocol/jobs/ledger-event.ts';
-import { quorumOf } from '../../../protocol/jobs/job-manifest.ts';
-import { Reconciler } from '../../../runtime/reconciler.ts';
-import type { ServiceContext } from '../../../service.ts';
+import type { IdentityId, JobId } from '../../../../lib/ids.ts';
+import { rendezvousRank } from '../../../../lib/distributed/rendezvous-hashing.ts';
+import { spotCheckShare } from '../../../../protocol/limits.ts';
+import { ledgerContract, type JobSummary } from '../../../../protocol/contracts/ledger.ts';
+import type { ClosingCheck, Comparison } from '../../../../protocol/jobs/votes.ts';
+import { schedulerContract } from '../../../../protocol/contracts/scheduler.ts';
+import { comparatorErrorCharsMax } from '../../../../protocol/jobs/ledger-event.ts';
+import { quorumOf } from '../../../../protocol/jobs/job-manifest.ts';
+import { Reconciler } from '../../../../platform/runtime/reconciler.ts';
+import type { ServiceContext } from '../../../../platform/service.ts';
 import { checkVerdictOf, type CheckRunner } from './check-runner.ts';
 import type { RoundSpan } from '../spans.ts';
 import type { Committer } from '../commit/committer.ts';
 import { hasUndecidedItems } from '../job-predicates.ts';
 import { patienceMs } from '../timing.ts';
-import { votesByItem } from '../../../formats/job-rules.ts';
+import { votesByItem } from '../../../../protocol/formats/job-rules.ts';
 
 /**
  * The time that each donor gets for a closing check before the next one steps in, plus twice the

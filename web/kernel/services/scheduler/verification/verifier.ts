@@ -1,12 +1,12 @@
 // The donor loop's facade for everything that differs in checked jobs (rule 14).
-import { evictOldest } from '../../../lib/collections/evict-oldest.ts';
-import type { IdentityId, JobId } from '../../../lib/ids.ts';
-import type { JobSummary } from '../../../protocol/contracts/ledger.ts';
-import type { Member } from '../../../protocol/contracts/membership.ts';
-import type { Claim } from '../../../protocol/contracts/queue.ts';
-import type { schedulerContract } from '../../../protocol/contracts/scheduler.ts';
-import { isAudited, isVoted } from '../../../protocol/jobs/job-manifest.ts';
-import type { ServiceContext } from '../../../service.ts';
+import { evictOldest } from '../../../../lib/collections/evict-oldest.ts';
+import type { IdentityId, JobId } from '../../../../lib/ids.ts';
+import type { JobSummary } from '../../../../protocol/contracts/ledger.ts';
+import type { Member } from '../../../../protocol/contracts/membership.ts';
+import type { Claim } from '../../../../protocol/contracts/queue.ts';
+import type { schedulerContract } from '../../../../protocol/contracts/scheduler.ts';
+import { isAudited, isVoted } from '../../../../protocol/jobs/job-manifest.ts';
+import type { ServiceContext } from '../../../../platform/service.ts';
 import { Auditor } from './auditor.ts';
 import { CommitReveal } from './commit-reveal.ts';
 import { CheckRunner, type CheckRunnerHost } from './check-runner.ts';

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
-import { identityId, recordId } from '../../../lib/ids.ts';
-import type { ResourceUsage } from '../../../lib/usage/resource-usage.ts';
-import { measures, type Finding } from '../../../protocol/contracts/usage.ts';
+import { identityId, recordId } from '../../../../lib/ids.ts';
+import type { ResourceUsage } from '../../../../protocol/usage/resource-usage.ts';
+import { measures, type Finding } from '../../../../protocol/contracts/usage.ts';
 import { hexNumber } from '../../../testing/fake-jobs.ts';
 import { noise } from '../../../testing/noise.ts';
 import { seededRandom } from '../../../testing/seeded-random.ts';

@@ -1,9 +1,9 @@
 // Finds anomalies among a job's parts, without knowing anything about its program. Pure.
-import { evictOldest } from '../../../lib/collections/evict-oldest.ts';
-import type { IdentityId } from '../../../lib/ids.ts';
-import type { ResourceUsage } from '../../../lib/usage/resource-usage.ts';
-import type { ComputedPart } from '../../../protocol/contracts/ledger.ts';
-import type { Finding, Measure } from '../../../protocol/contracts/usage.ts';
+import { evictOldest } from '../../../../lib/collections/evict-oldest.ts';
+import type { IdentityId } from '../../../../lib/ids.ts';
+import type { ResourceUsage } from '../../../../protocol/usage/resource-usage.ts';
+import type { ComputedPart } from '../../../../protocol/contracts/ledger.ts';
+import type { Finding, Measure } from '../../../../protocol/contracts/usage.ts';
 import { CusumAlarm, type AlarmPair } from './cusum-alarm.ts';
 import type { SeriesPoint } from './baseline.ts';
 import { BinnedHistory } from './binned-history.ts';

@@ -1,9 +1,9 @@
 // Turns an app's cumulative counters into samples: what each keeper has added since the last poll.
 // Pure.
-import { peerBelongsTo, type IdentityId, type PeerId } from '../../../lib/ids.ts';
-import { addUsed, type ResourceUsage } from '../../../lib/usage/resource-usage.ts';
-import type { Finding } from '../../../protocol/contracts/usage.ts';
-import type { UsageLine } from '../../../protocol/usage-schemas.ts';
+import { peerBelongsTo, type IdentityId, type PeerId } from '../../../../lib/ids.ts';
+import { addUsed, type ResourceUsage } from '../../../../protocol/usage/resource-usage.ts';
+import type { Finding } from '../../../../protocol/contracts/usage.ts';
+import type { UsageLine } from '../../../../protocol/usage-schemas.ts';
 import type { AnomalyDetector } from './anomaly-detector.ts';
 import { FailureRate } from './failure-rate.ts';
 

@@ -1,7 +1,7 @@
 // Decides when deviations in one direction are more than chance, by a cumulative sum (CUSUM).
 // Values are logarithms, so a deviation is a factor.
-import type { RecordId } from '../../../lib/ids.ts';
-import type { Range } from '../../../protocol/schemas.ts';
+import type { RecordId } from '../../../../lib/ids.ts';
+import type { Range } from '../../../../protocol/schemas.ts';
 import { median, pushBounded } from './robust-statistics.ts';
 
 /** However steady a series is, a change of less than a third is not worth reporting. */

@@ -1,7 +1,7 @@
 // Notices when an app's calls fail more often than they used to. Failures are counts, so this is a
 // cumulative sum of binomial log-likelihood ratios. Pure.
-import type { Finding } from '../../../protocol/contracts/usage.ts';
-import type { Range } from '../../../protocol/schemas.ts';
+import type { Finding } from '../../../../protocol/contracts/usage.ts';
+import type { Range } from '../../../../protocol/schemas.ts';
 
 /** The alarm is tuned to odds of failure this many times the usual ones. */
 const oddsRatio = 10;

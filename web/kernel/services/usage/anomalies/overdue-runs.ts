@@ -1,8 +1,8 @@
 // Notices runs that have stopped making progress, before they yield a result to compare. Pure.
-import type { IdentityId } from '../../../lib/ids.ts';
-import type { ComputedPart } from '../../../protocol/contracts/ledger.ts';
-import type { Finding } from '../../../protocol/contracts/usage.ts';
-import type { Range } from '../../../protocol/schemas.ts';
+import type { IdentityId } from '../../../../lib/ids.ts';
+import type { ComputedPart } from '../../../../protocol/contracts/ledger.ts';
+import type { Finding } from '../../../../protocol/contracts/usage.ts';
+import type { Range } from '../../../../protocol/schemas.ts';
 import { median, pushBounded } from './robust-statistics.ts';
 
 export interface ObservedRun {
