@@ -69,6 +69,7 @@ describe('invalid arguments are rejected', () => {
       [untyped.put('text', 'name.txt'), 'Options must be an object'],
       [untyped.put('text', null), 'Options must be an object'],
       [untyped.put('text', { expiresAt: 'tomorrow' }), '"expiresAt" must be a Date'],
+      [untyped.put('text', { expiresAt: new Date(0) }), '"expiresAt" must be in the future'],
       [untyped.get(), 'Invalid object reference'],
       [untyped.get({}), 'Invalid object reference'],
       [untyped.get('abc'), 'Invalid object reference'],
