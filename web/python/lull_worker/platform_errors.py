@@ -184,7 +184,11 @@ def _watch_error_state(config: Any) -> None:
 def _checking_float_errors(add_filter: Callable[..., None]) -> Callable[..., None]:
     def add_checked_filter(*args: Any, **kwargs: Any) -> None:
         add_filter(*args, **kwargs)
-        if is_user_frame(sys._getframe(1)):
+        caller = sys._getframe(1)
+        # `catch_warnings(action=...)` adds the filter for its own caller.
+        if caller.f_code.co_qualname == "catch_warnings.__enter__":
+            caller = sys._getframe(2)
+        if is_user_frame(caller):
             check_float_errors()
 
     return add_checked_filter

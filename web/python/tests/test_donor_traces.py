@@ -107,6 +107,7 @@ def test_a_trace_or_a_caught_limit_fails_the_call(run, pyodide, statement, reaso
             "with warnings.catch_warnings(): warnings.simplefilter('error'); np.log(0)",
             "floating-point errors",
         ),
+        ("with warnings.catch_warnings(action='error'): np.log(0)", "floating-point errors"),
         ("hasattr(np, 'float96')", "float96"),
         ("x = np.full(2, 2**30); x *= 4", "dtype=np.int64"),
     ],
