@@ -85,6 +85,20 @@ def test_calls_without_seeds_leave_the_numbers_of_later_ones_as_they_are(run):
     assert skipping == seeding and skipping.endswith("] 1")
 
 
+def test_seeding_again_restarts_the_streams_whatever_the_script_then_draws(run):
+    run("""
+        import random, lull
+        def numbers(draws):
+            random.seed(1)
+            for _ in range(draws): random.gauss(0, 1)
+            return [pool.apply(lambda: random.random()) for _ in range(2)]
+        with lull.Pool(1, local=True) as pool:
+            for draws in range(3):
+                first = numbers(draws)
+                assert first == numbers(draws) and first[0] != first[1], draws
+    """)
+
+
 def test_local_streams_have_the_numbers_of_0_5_0(run):
     done = run("""
         import functools, random, lull, numpy as np

@@ -93,7 +93,7 @@ class Seed:
 
 # An unchanged generator keeps its count of calls across pools.
 _default_seed, _captured_seed = functools.lru_cache(4)(Seed), functools.lru_cache(1024)(Seed)
-_seedings = collections.deque([object()], maxlen=1)
+_seedings: collections.deque[tuple[object, object]] = collections.deque([(object(), 0)], maxlen=1)
 
 
 def script_seeds() -> dict[str, Seed]:
@@ -154,10 +154,12 @@ def _seeding_of(generator: object) -> object:
     if not isinstance(generator, random.Random):
         return seed_sequence_of(generator)
     # `seed` stores None in this attribute, where the class's default means the same.
-    if vars(generator).get("gauss_next", 0) is None:
+    if (spare := vars(generator).get("gauss_next", 0)) is None:
         type.__setattr__(random.Random, "gauss_next", None)
         vars(generator).pop("gauss_next", None)
-        _seedings.append(object())
+    # `gauss` replaces that None with its spare number, which is a new object each time.
+    if spare is None or (spare and spare is not _seedings[0][1]):
+        _seedings.append((object(), spare))
     return _seedings[0]
 
 
