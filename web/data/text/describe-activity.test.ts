@@ -14,3 +14,12 @@ test.each([
 ] as const)('%j keeps the message that released clients act on', (activity, message) => {
   expect(describeActivity(activity)).toBe(message);
 });
+
+test.each([
+  [{ isPartial: true }, 'Downloading the results so far: 92 B of 96 B.'],
+  [{ isPartial: false }, 'Downloading 92 B of 96 B.'],
+  [{ isPartial: true, what: 'packages' }, 'Downloading packages: 92 B of 96 B.'],
+] as const)('a download with %j says what its total covers', (fields, message) => {
+  const transfer = { doneBytes: 92, totalBytes: 96, bytesPerSecond: 0 };
+  expect(describeActivity({ kind: 'downloading', ...transfer, ...fields })).toBe(message);
+});

@@ -27,8 +27,10 @@ export function describeActivity(activity: JobActivity): string {
       return activity.message;
     case 'uploading':
       return `Uploading ${formatTransfer(activity)}.${activity.isBehind ? ' Donors await it.' : ''}`;
-    case 'downloading':
-      return `Downloading ${activity.what ? `${activity.what}: ` : ''}${formatTransfer(activity)}.`;
+    case 'downloading': {
+      const what = activity.what ?? (activity.isPartial && 'the results so far');
+      return `Downloading ${what ? `${what}: ` : ''}${formatTransfer(activity)}.`;
+    }
     case 'loading':
       return `A donor is loading ${describeLoading(activity)}.`;
     case 'awaiting-input':

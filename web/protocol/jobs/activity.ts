@@ -11,6 +11,8 @@ export interface Transfer {
 /** Of results, unless `what` is given. Their total is an estimate, for those that exist so far. */
 export interface Download extends Transfer {
   readonly what?: 'packages';
+  /** The job may still add results, so the total may grow. */
+  readonly isPartial?: boolean;
 }
 
 /** What a donor downloads before it can compute a job's first item. */

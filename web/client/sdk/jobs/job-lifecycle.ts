@@ -111,7 +111,7 @@ export class JobLifecycle {
     // An unfinished transfer may well be the cause of what the ledger reports.
     if (state !== 'paused' && !wasStopped(this)) {
       if (upload && state !== 'done') return { kind: 'uploading', ...upload };
-      if (download) return { kind: 'downloading', ...download };
+      if (download) return { kind: 'downloading', isPartial: state !== 'done', ...download };
       const isPreparing = phase.name === 'preparing' && preparation !== '';
       if (slowWrites && !isPreparing) return { kind: 'waiting', cause: 'slow-submission' };
     }

@@ -51,7 +51,7 @@ test('a result may be larger than a message, and its download is shown', async (
   const reasons = new Set<string>();
   job.subscribe(() => reasons.add(job.reason));
   const values = (await net.settle(job.values())) as Uint8Array[];
-  expect([...reasons]).toContainEqual(expect.stringMatching(/^Downloading \d+ MB of 70 MB/));
+  expect([...reasons]).toContainEqual(expect.stringMatching(/^Downloading .*\d+ MB of 70 MB/));
   expect(job.reason).toBe('');
   expect(checksumsOf(values)).toEqual(checksumsOf(files));
 });
