@@ -22,6 +22,9 @@ np.bincount(np.zeros(60_000, np.uint8)) ** 2
 2_147_483_000 + np.arange(1000)[-2:]
 np.diff([-2 * 10**9, 2 * 10**9])
 abs(np.array([-(2**31)])), -np.array([-(2**31)])
+np.full(3, -(2**31)) // -1, divmod(np.full(3, -(2**31)), -1), np.full(3, -(2**31)) % -1
+np.floor_divide(-(2**31), -1), np.floor_divide.accumulate([-(2**31), 1, -1]), np.gcd(-(2**31), 0)
+(low := np.array([-(2**31)])[0]) // -1, divmod(low, -1), divmod(low, 2**32), -low, abs(low)
 1 << np.arange(30, 36)
 (np.arange(9) // 2 % 3 & 7) * 2**30
 (np.arange(5) * 1103515245 + 12345) & 0x7FFFFFFF
@@ -75,6 +78,7 @@ SMALL = """
 np.bincount(int64s), np.arange(3).sum(), np.ma.array([1, 2], mask=[0, 1]), np.zeros(2, "i4,f8")
 np.arange(24).reshape(2, 3, 4) @ np.arange(20).reshape(5, 4).T[::-1]
 np.power(np.arange(5), 2, dtype=float), np.arange(5)[3] * np.timedelta64(1, "D")
+divmod(np.arange(-3, 3), -1), divmod(-np.arange(9)[7], 2), np.gcd(np.arange(5), 6), -np.int32(3)
 np.array([1.5, -2.5]).astype(int), np.array([5], "m8[D]").astype(int)
 np.repeat([7, 8, 9], int64s), np.repeat([7, 8], np.random.default_rng(1).poisson(3, 2))
 np.choose(int64s, [5, 6, 7]), np.add.reduceat(np.ones(5), int64s)
@@ -137,6 +141,9 @@ IN_PLACE = """
         if case == 4: np.repeat([1], np.int64([2**32 + 1]))
         if case == 5: counts[0] = 2**40
         if case == 6: counts[0] *= 4
+        if case == 7: counts *= -2; counts //= -1
+        if case == 8: counts *= -2; np.floor_divide.at(counts, [0], -1)
+        if case == 9: counts[np.append(np.zeros(20_000, int), 2**32)] = 1
     def catch(case):
         try: overflow(case)
         except Exception: return "caught"
@@ -154,7 +161,7 @@ IN_PLACE = """
 
 
 def test_what_cannot_be_widened_is_refused_at_its_line(donor, script):
-    errors = lull.map(script(IN_PLACE).overflow, range(7), return_exceptions=True)
+    errors = lull.map(script(IN_PLACE).overflow, range(10), return_exceptions=True)
     for case, error in enumerate(errors):
         assert "OverflowError" in str(error) and "dtype=np.int64" in str(error)
         assert re.search(rf'main.py"?, line {case + 5}\b', f"{error} {error.__cause__}")
@@ -163,7 +170,8 @@ def test_what_cannot_be_widened_is_refused_at_its_line(donor, script):
 @pytest.mark.parametrize("options", [{}, {"strict": False}])
 def test_catching_an_overflow_gives_no_result(donor, script, options):
     main = script(IN_PLACE)
-    calls = [(main.catch, 0), (main.catch, 5), (main.catch_in_library, 0), (main.generate, int)]
+    calls = [(main.catch, case) for case in (0, 5, 9)]
+    calls += [(main.catch_in_library, 0), (main.generate, int)]
     *errors, later = lull.map(
         lambda call: call[0](call[1]), calls, return_exceptions=True, **options
     )
@@ -194,6 +202,9 @@ REPORTED = {
     "np.random.negative_binomial(10, 1e-9)": "negative_binomial() does not fit",
     "np.fromstring('12345678901', int, sep=' ')": "fromstring() does not fit",
     "np.arange(3).put(0, np.iinfo(int).max)": "dtype=np.int64",
+    "np.ones(9)[np.int64([2**32 + 1])]": "index 4294967297 is out of bounds",
+    "np.eye(2)[np.append(np.zeros(20_000, int), 2**32 + 2), 0][-1]": "index 4294967298 is out of",
+    "np.ma.ones(9)[[2**32 + 3]]": "index 4294967299 is out of bounds",
     "np.random.zipf(1.1)": "zipf() skips numbers",
     "np.arange(4).view(np.uint64)": "in view(), NumPy's default integer takes 4 bytes",
     "np.arange(4).dtype == 'int64'": "a comparison of dtypes went the other way",
@@ -217,7 +228,8 @@ def test_a_wrap_fails_only_its_own_call_in_a_pool(scientific_gateway, script):
 
 def test_a_job_of_an_earlier_release_never_gets_other_limits(with_wheels):
     code = "import sys, numpy as np\ndef run(text): return eval(text)"
-    texts = ["sys.maxsize", "np.iinfo(int).max", "np.arange(1).tobytes()", "hash(2**31)"]
+    texts = ["sys.maxsize", "np.iinfo(int).max", "np.arange(1).tobytes()"]
+    texts += ["np.array([-2**31]) // -1", "-np.array([-2**31])[0]", "hash(2**31)"]
     semantics = {"version": 3, "seed": "0" * 64, "seeded": False}
     *refused, kept = with_wheels(
         code=code, args=None, shared=[], semantics=semantics, items=[*enumerate(texts)]

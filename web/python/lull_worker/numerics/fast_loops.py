@@ -5,12 +5,7 @@ from __future__ import annotations
 import contextlib
 from typing import Any, Callable
 
-from lull_worker.numerics.native import (
-    MAPPING_SUBSCRIPT,
-    METHOD_GET_LOOP,
-    METHOD_LOOPS,
-    Native,
-)
+from lull_worker.numerics.native import METHOD_GET_LOOP, METHOD_LOOPS, Native
 
 # In NumPy's C API, `PyArray_ArrFuncs` and `bitgen_t`.
 _API_FROM_ANY, _API_NEW_FROM_DESCR = 69, 94
@@ -57,9 +52,6 @@ def _speed_up_indexing(native: Native) -> None:
     native.slot("IndexedType").value = id(native.numpy.ndarray)
     native.slot("FromAny").value = native.c_api[_API_FROM_ANY]
     native.slot("NewArray").value = native.c_api[_API_NEW_FROM_DESCR]
-    mapping = native.mapping_methods()
-    native.slot("GetItems").value = mapping[MAPPING_SUBSCRIPT]
-    mapping[MAPPING_SUBSCRIPT] = native.function("getItems")
     ndarray = native.numpy.ndarray
 
     def by_indexing(original: Any) -> Callable[..., Any]:

@@ -21,6 +21,7 @@ _SLOTS = (
     "RecoverScalars",
     "RefuseAssignment",
     "RefuseCast",
+    "CheckIndexes",
     "AssignItems",
     "UfuncVectorcall",
     "UniformResolver",

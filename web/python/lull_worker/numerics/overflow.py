@@ -8,12 +8,18 @@ from __future__ import annotations
 import operator
 from typing import Any
 
-from lull_worker.numerics.native import MAPPING_ASSIGN, METHOD_GET_LOOP, METHOD_LOOPS, Native
+from lull_worker.numerics.native import (
+    MAPPING_ASSIGN,
+    MAPPING_SUBSCRIPT,
+    METHOD_GET_LOOP,
+    METHOD_LOOPS,
+    Native,
+)
 from lull_worker.numerics.widening import Widening
 
 _CHECKED_UFUNCS = (
     *("add", "subtract", "multiply", "power", "left_shift", "lcm", "square", "negative"),
-    *("absolute", "matmul", "matvec", "vecmat", "vecdot"),
+    *("absolute", "gcd", "matmul", "matvec", "vecmat", "vecdot"),
 )
 _INDEXED_UFUNCS = ("add", "subtract", "multiply")
 # The types that hold values beyond the default integer, other than text and objects.
@@ -24,7 +30,10 @@ _SCALAR_OPERATORS = {
     1: ("Subtract", operator.sub),
     2: ("Multiply", operator.mul),
     3: ("Remainder", operator.mod),
+    4: ("Divmod", divmod),
     5: ("Power", operator.pow),
+    6: ("Negative", lambda a, _: -a),
+    8: ("Absolute", lambda a, _: abs(a)),
     11: ("LeftShift", operator.lshift),
     13: ("And", operator.and_),
     14: ("Xor", operator.xor),
@@ -43,20 +52,24 @@ _METHOD_STATIC_DATA, _METHOD_INDEXED_LOOP = 7, 16
 def watch_overflows(native: Native, widening: Widening) -> None:
     for name in _CHECKED_UFUNCS:
         native.replace_loop(getattr(native.numpy, name), "l", name)
+    native.replace_loop(native.numpy.floor_divide, "l", "quotient")
+    native.replace_loop(native.numpy.divmod, "ll->ll", "quotient")
     native.replace_dot("l", "dot")
     _watch_indexed_loops(native)
     _watch_ufunc_calls(native, widening)
     _watch_scalars(native, widening)
     _watch_casts(native, widening)
-    _watch_assignments(native, widening)
+    _watch_indexing(native, widening)
 
 
 def _watch_indexed_loops(native: Native) -> None:
     signature = (native.numpy.dtypes.LongDType,) * 3
-    for name in _INDEXED_UFUNCS:
+    loops = {name: native.function(f"{name}At") for name in _INDEXED_UFUNCS}
+    # Without an indexed loop, `at` uses the ordinary one.
+    for name, loop in {**loops, "floor_divide": 0}.items():
         methods = native.object_at(native.words(id(getattr(native.numpy, name)))[_UFUNC_METHODS])
         method = dict(methods)[signature]
-        native.words(id(method))[_METHOD_INDEXED_LOOP] = native.function(f"{name}At")
+        native.words(id(method))[_METHOD_INDEXED_LOOP] = loop
 
 
 def _watch_ufunc_calls(native: Native, widening: Widening) -> None:
@@ -105,10 +118,15 @@ def _watch_casts(native: Native, widening: Widening) -> None:
             method[field] = native.function("checkedCast")
 
 
-def _watch_assignments(native: Native, widening: Widening) -> None:
+def _watch_indexing(native: Native, widening: Widening) -> None:
     native.slot("RefuseAssignment").value = native.keep(widening.refuse_assignment)
+    native.slot("CheckIndexes").value = native.keep(widening.check_indexes)
     mapping = native.mapping_methods()
-    native.slot("AssignItems").value = mapping[MAPPING_ASSIGN]
-    # Subclasses take the function from the descriptor.
-    descriptor = native.words(id(vars(native.numpy.ndarray)["__setitem__"]))
-    mapping[MAPPING_ASSIGN] = descriptor[_WRAPPED_FUNCTION] = native.function("assignItems")
+    for position, method, slot, function in (
+        (MAPPING_SUBSCRIPT, "__getitem__", "GetItems", "getItems"),
+        (MAPPING_ASSIGN, "__setitem__", "AssignItems", "assignItems"),
+    ):
+        native.slot(slot).value = mapping[position]
+        # Subclasses take the function from the descriptor.
+        descriptor = native.words(id(vars(native.numpy.ndarray)[method]))
+        mapping[position] = descriptor[_WRAPPED_FUNCTION] = native.function(function)

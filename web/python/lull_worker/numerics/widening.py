@@ -12,12 +12,15 @@ from lull_worker.numerics.arguments import Parameter
 from lull_worker.numerics.explicit_int32 import explicit_dtype
 from lull_worker.numerics.native import Native, Wrap
 from lull_worker.numerics.overflow_reports import OverflowReports
+from lull_worker.placeholders import refuse_in_former_job
 
 _PRODUCTS = ("dot", "inner", "vdot", "convolve", "correlate", "cross")
 # With the position of `dtype` after the array. `out` follows it.
 _REDUCTIONS = {"reduce": 1, "accumulate": 1, "reduceat": 2}
 # What `sum` and `prod` compute in on other machines. NumPy chooses the rest correctly.
 _ACCUMULATORS = {"i": "l", "B": "Q", "H": "Q", "I": "Q", "L": "Q"}
+# `noteLowestNegated` of integer-loops.ts stores this in the slot "Overflowed".
+_LOWEST_NEGATED = 2
 
 
 class Widening:
@@ -58,10 +61,19 @@ class Widening:
             raise error
         self.reports.refuse()
 
+    def check_indexes(self, array: Any, key: Any) -> None:
+        """Raises for an index beyond 32 bits, which is outside every array of a donor."""
+        for part in key if isinstance(key, tuple) else (key,):
+            indexes = self._numpy.asarray(part)
+            if indexes.dtype.kind in "iu":
+                for index in indexes[(indexes >= 2**31) | (indexes < -(2**31))]:
+                    raise IndexError(f"index {index} is out of bounds for shape {array.shape}")
+
     def on_scalars(self, operate: Callable[[Any, Any], Any]) -> Callable[[Any, Any], Any]:
         default, int64 = self._numpy.long, self._numpy.int64
 
         def recover(a: Any, b: Any) -> Any:
+            self._take_overflow()
             result = operate(int64(a), b) if issubclass(type(a), default) else operate(a, int64(b))
             self.reports.note_widening()
             return result
@@ -74,6 +86,8 @@ class Widening:
     def _take_overflow(self) -> bool:
         """Clears it, because the call may be inside another, as a ufunc on a Series is."""
         overflowed, self._overflowed.value = self._overflowed.value, 0
+        if overflowed == _LOWEST_NEGATED:
+            refuse_in_former_job("the negative of -2**31")
         return bool(overflowed)
 
     def _recover(

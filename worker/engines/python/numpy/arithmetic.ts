@@ -10,6 +10,8 @@ export enum Operation {
   Lcm,
   Negative,
   Absolute,
+  /** Only the quotient by -1 is computed, because every other one fits. */
+  Quotient,
   /** One whose result always fits if its operands do. */
   Bounded,
 }
@@ -28,6 +30,7 @@ export function compute(operation: Operation, x: i64, y: i64): i64 {
   if (operation === Operation.LeftShift) return x << ((y as u64) > 32 ? 32 : y);
   if (operation === Operation.Lcm) return lcm(abs(x), abs(y));
   if (operation === Operation.Negative) return -x;
+  if (operation === Operation.Quotient) return y === -1 ? -x : 0;
   return operation === Operation.Absolute ? abs(x) : 0;
 }
 

@@ -6,11 +6,12 @@ import {
   PyErr_GetRaisedException,
   PyObject_Vectorcall,
   PyErr_Occurred,
+  PyErr_SetRaisedException,
   PyGILState_Ensure,
   PyGILState_Release,
   PyObject_CallNoArgs,
 } from './env';
-import { setItems } from './indexing';
+import { selectItems, setItems } from './indexing';
 import { getSlot, scratch, Slot, TypeNumber, typeNumberOf, word } from './memory';
 
 /** Where overflow.py keeps the original loop, in a `PyArrayMethodObject`. */
@@ -35,9 +36,25 @@ export function checkedCast(
       data,
     );
   const state = PyGILState_Ensure();
-  PyObject_CallNoArgs(getSlot(Slot.RefuseCast));
+  // NumPy may have overlooked an earlier refusal, and Python code must not run with one pending.
+  if (PyErr_Occurred() === 0) PyObject_CallNoArgs(getSlot(Slot.RefuseCast));
   PyGILState_Release(state);
   return -1;
+}
+
+/** CPython's `binaryfunc`. After an error it calls `CheckIndexes(array, key)`, which may raise. */
+export function getItems(array: usize, key: usize): usize {
+  const items = selectItems(array, key);
+  // NumPy overlooks a failed cast of the indexes, and goes on with whatever its buffer holds.
+  if (PyErr_Occurred() === 0) return items;
+  const error = PyErr_GetRaisedException();
+  Py_DecRef(items);
+  store<usize>(scratch(), array);
+  store<usize>(scratch(), key, 4);
+  Py_DecRef(PyObject_Vectorcall(getSlot(Slot.CheckIndexes), scratch(), 2, 0));
+  if (PyErr_Occurred() === 0) PyErr_SetRaisedException(error);
+  else Py_DecRef(error);
+  return 0;
 }
 
 /** CPython's `objobjargproc`. It may call `RefuseAssignment(array, values, error)`, which raises. */

@@ -10,6 +10,7 @@ export declare function Py_IncRef(object: usize): void;
 export declare function PyErr_ExceptionMatches(type: usize): bool;
 export declare function PyErr_GetRaisedException(): usize;
 export declare function PyErr_Occurred(): usize;
+export declare function PyErr_SetRaisedException(error: usize): void;
 export declare function PyGILState_Ensure(): i32;
 export declare function PyGILState_Release(state: i32): void;
 export declare function PyIndex_Check(object: usize): bool;

@@ -23,7 +23,7 @@ const writeable: usize = 0x400;
 const warnsOnWrite: usize = 0x80000000;
 
 /** CPython's `binaryfunc`. */
-export function getItems(array: usize, key: usize): usize {
+export function selectItems(array: usize, key: usize): usize {
   if (typeOf(key) === getSlot(Slot.IndexedType) && isPlain(array) && isPlain(key)) {
     if (isMaskOf(array, key)) return selectMasked(array, key);
     if (dimensionsOf(array) === 1) {

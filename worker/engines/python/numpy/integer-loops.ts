@@ -43,6 +43,18 @@ export function absolute(args: usize, sizes: usize, steps: usize, _data: usize):
   inline.always(elementwise(Operation.Absolute, 1, args, sizes, steps));
 }
 
+/** This serves `floor_divide` and `divmod`. Like `gcd`, it leaves the work to NumPy's own loop. */
+export function quotient(args: usize, sizes: usize, steps: usize, original: usize): void {
+  if (contains(1, -1, args, sizes, steps) && contains(0, i32.MIN_VALUE, args, sizes, steps))
+    noteLowestNegated();
+  call_indirect<void>(original as u32, args, sizes, steps, 0);
+}
+
+export function gcd(args: usize, sizes: usize, steps: usize, original: usize): void {
+  call_indirect<void>(original as u32, args, sizes, steps, 0);
+  if (contains(2, i32.MIN_VALUE, args, sizes, steps)) noteLowestNegated();
+}
+
 /** (n,k),(k,m)->(n,m) */
 export function matmul(args: usize, sizes: usize, steps: usize, _data: usize): void {
   for (let row: usize = 0; row < word(sizes, 1); row++)
@@ -145,6 +157,19 @@ export function multiplyAt(
 
 export function noteOverflow(): void {
   store<usize>(slotAddress(Slot.Overflowed), 1);
+}
+
+/** Lull 0.6.0 missed these overflows, so widening.py must tell them from the others. */
+export function noteLowestNegated(): void {
+  store<usize>(slotAddress(Slot.Overflowed), 2);
+}
+
+function contains(operand: i32, value: i32, args: usize, sizes: usize, steps: usize): bool {
+  const step = word(steps, operand);
+  let left = step === 0 ? min<usize>(word(sizes, 0), 1) : word(sizes, 0);
+  for (let at = word(args, operand); left > 0; left--, at += step)
+    if (load<i32>(at) === value) return true;
+  return false;
 }
 
 function elementwise(

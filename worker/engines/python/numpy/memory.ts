@@ -10,6 +10,7 @@ export enum Slot {
   RecoverScalars,
   RefuseAssignment,
   RefuseCast,
+  CheckIndexes,
   AssignItems,
   UfuncVectorcall,
   UniformResolver,

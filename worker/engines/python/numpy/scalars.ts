@@ -7,6 +7,7 @@ import {
   PyObject_Vectorcall,
   PyType_IsSubtype,
 } from './env';
+import { noteLowestNegated } from './integer-loops';
 import { getSlot, scratch, Slot, typeOf, word } from './memory';
 
 // The numbers are positions in CPython's `PyNumberMethods`, as in `_SCALAR_OPERATORS` of overflow.py.
@@ -27,6 +28,18 @@ export function scalarRemainder(a: usize, b: usize): usize {
   return binary(3, Operation.Bounded, a, b);
 }
 
+export function scalarDivmod(a: usize, b: usize): usize {
+  return binary(4, Operation.Quotient, a, b);
+}
+
+export function scalarNegative(a: usize): usize {
+  return unary(6, a);
+}
+
+export function scalarAbsolute(a: usize): usize {
+  return unary(8, a);
+}
+
 export function scalarLeftShift(a: usize, b: usize): usize {
   return binary(11, Operation.LeftShift, a, b);
 }
@@ -44,12 +57,17 @@ export function scalarOr(a: usize, b: usize): usize {
 }
 
 export function scalarFloorDivide(a: usize, b: usize): usize {
-  return binary(29, Operation.Bounded, a, b);
+  return binary(29, Operation.Quotient, a, b);
 }
 
 export function scalarPower(a: usize, b: usize, modulus: usize): usize {
   if (overflows(Operation.Power, a, b)) return recover(5, a, b);
   return call_indirect<usize>(original(5, a, b), a, b, modulus);
+}
+
+function unary(position: i32, a: usize): usize {
+  if (overflows(Operation.Negative, a, a)) return recover(position, a, a);
+  return call_indirect<usize>(original(position, a, a), a);
 }
 
 function binary(position: i32, operation: Operation, a: usize, b: usize): usize {
@@ -73,7 +91,10 @@ function overflows(operation: Operation, a: usize, b: usize): bool {
   if (!(isDefault(a) ? isInteger(b) : isDefault(b) && isInteger(a))) return false;
   const x = valueOf(a);
   const y = valueOf(b);
-  return !fits(x) || !fits(y) || !fits(compute(operation, x, y));
+  if (!fits(x) || !fits(y)) return true;
+  if (fits(compute(operation, x, y))) return false;
+  if (operation === Operation.Quotient || operation === Operation.Negative) noteLowestNegated();
+  return true;
 }
 
 function isDefault(object: usize): bool {
