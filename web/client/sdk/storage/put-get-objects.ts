@@ -158,13 +158,11 @@ export async function putObject(
       'too-large',
       `An object must be at most ${objectBytesMax / 2 ** 30} GiB; this one is ${blob.size} bytes.`,
     );
-  const expires = options.expiresAt?.getTime() ?? wallMs + jobLifeMsDefault;
-  if (!(expires > wallMs)) throw badInput('"expiresAt" must be in the future.');
   let done = 0;
   return put(() => segmentsOf(blob), {
     name: name.slice(0, 200),
     type: type.slice(0, 100),
-    expires,
+    expires: options.expiresAt?.getTime() ?? wallMs + jobLifeMsDefault,
     softExpiry: options.expiresAt === undefined || undefined,
     signal: options.signal,
     onSegment: (bytes) => options.onProgress?.((done += bytes), blob.size),

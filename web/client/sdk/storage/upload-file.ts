@@ -1,3 +1,5 @@
+import { checkOptions } from '../argument-checks.ts';
+import { badInput } from '../errors.ts';
 import type { KernelHost } from '../host/kernel-host.ts';
 import type { PutOptions } from '../../api/types.ts';
 import { putObject, type StoredObject } from './put-get-objects.ts';
@@ -11,6 +13,9 @@ export function uploadFile(
 ): Promise<StoredObject> {
   const uploads = new StagedUploads(host);
   return uploads.abandonOnError(async () => {
+    checkOptions(options);
+    if (options.expiresAt !== undefined && !(options.expiresAt.getTime() > host.clock.wall()))
+      throw badInput('"expiresAt" must be in the future.');
     const stored = await putObject(
       host.bus(),
       data,
