@@ -53,7 +53,7 @@ export function operation<Q extends v.GenericSchema, R extends v.GenericSchema>(
   return { resource, verb, access, request, reply };
 }
 
-/** For an operation whose reply costs little more than a refusal would. */
+/** Marks an operation whose reply costs little more than a refusal would. */
 export const unmetered = <D extends Declaration>(metered: D): D => ({
   ...metered,
   isUnmetered: true,

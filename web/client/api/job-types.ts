@@ -15,7 +15,7 @@ export type JobState =
   | 'cancelled';
 
 export interface Progress {
-  /** For an open job, the items it has so far. */
+  /** An open job counts the items that it has so far. */
   readonly items: number;
   readonly committed: number;
   /**

@@ -4,7 +4,7 @@
 export interface Loop {
   /** The ufuncs that share it, separated by spaces. `cast` stands for conversions. */
   readonly ufuncs: string;
-  /** As in `ufunc.types`, where `T` stands for each of `codes`. */
+  /** This is an entry of `ufunc.types`, where `T` stands for each of `codes`. */
   readonly types: string;
   readonly codes: string;
   /**

@@ -108,7 +108,7 @@ export const shardOperations = {
   getAgent: operation('leaders/lookup', 'local', empty, v.strictObject({ peer: peerIdSchema })),
 
   // The root ledger's view.
-  /** With `groups`, only their leases and no free items. */
+  /** If `groups` is given, the reply has only their leases, and no free items. */
   listLeases: operation(
     'leases/query',
     'local',

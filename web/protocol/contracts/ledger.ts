@@ -84,7 +84,7 @@ const jobSummarySchema = v.strictObject({
   state: v.picklist(jobStates),
   /** Not validated: a tab reads only its own ledger's summaries. */
   activity: v.custom<JobActivity>(() => true),
-  /** For an open job, the items it has so far. */
+  /** An open job counts the items that it has so far. */
   items: natural,
   /** Whether more input may be appended. */
   open: v.boolean(),
@@ -203,7 +203,7 @@ const decidedSpanSchema = v.strictObject({
       how: v.picklist(['agreed', 'alone', 'intervals', 'audited']),
       /** It rests on one donor's work, and checks of that donor are still pending. */
       provisional: v.boolean(),
-      /** With a tolerance: the hash of the rounded values, which is what donors have agreed on. */
+      /** In a job with a tolerance, donors have agreed on this hash of the rounded values. */
       near: v.optional(hashSchema),
       /** The items that `resultHash` covers. */
       range: rangeSchema,
@@ -400,7 +400,7 @@ export const ledgerContract = contract({
         ),
         /** Of the items from `from` to `end`, in ascending order. */
         long: listOf(longItemSchema, longItemsPerReplyMax),
-        /** With scope 'runnable': the items that have yielded to another job. */
+        /** The scope 'runnable' adds the items that have yielded to another job. */
         preempted: v.optional(v.array(natural)),
         /** With scope 'runnable': the donors' records, and how many items they have to compute. */
         tallies: v.optional(v.array(donorTallySchema)),

@@ -193,7 +193,7 @@ export class JobFold {
     return this.table.rowOf(id) !== undefined;
   }
 
-  /** For an open job, the items it has so far. */
+  /** An open job counts the items that it has so far. */
   get items(): number {
     return this.#chain.items;
   }
