@@ -1,39 +1,23 @@
 // Lull's loops for NumPy in the engine, against the wheel's own in plain Pyodide.
-import { createRequire } from 'node:module';
-import { dirname } from 'node:path';
-import { loadPyodide } from 'pyodide';
 import { afterAll, beforeAll, expect, test } from 'vitest';
+import { differingCases, evaluator } from '../../e2e/harness/numpy-cases.ts';
 import { wheelsOf } from '../../e2e/harness/python-wheels.ts';
-import { testRandom } from '../../e2e/harness/seed.ts';
 import { sized } from '../../e2e/harness/soak-size.ts';
-import { generateLoops } from '../../web/dev/build/numpy-loop-source.ts';
 import { pythonAssets } from '../../web/dev/build/python-assets.ts';
 import { withTerminationPolls } from '../rewriter/termination/add-polls.ts';
 import { EngineInNode, unpacked } from './testing/node-worker.ts';
-import cases from './testing/numpy_cases.py?raw';
 
 let python: EngineInNode;
 beforeAll(async () => {
   const [assets, shared] = [unpacked(await pythonAssets()), await wheelsOf('numpy')];
   python = await EngineInNode.start('engines/python.ts');
-  const code = `${cases}\nimport sys\ndef run(expression): return eval(expression)`;
-  await python.open({ code, shared, assets });
+  await python.open({ code: evaluator, shared, assets });
 }, 300_000);
 afterAll(() => python.end());
 
 test("the loops give the bits of NumPy's own", { timeout: 600_000 }, async () => {
-  const indexURL = dirname(createRequire(import.meta.url).resolve('pyodide/pyodide.mjs'));
-  const plain = await loadPyodide({ indexURL });
-  const [wheel] = await wheelsOf('numpy');
-  plain.unpackArchive(wheel!.content, 'zip');
-  const [seed, rounds] = [testRandom().below(2 ** 30), sized({ ci: 5, soak: 300 })];
-  const call = `outcomes(${seed}, ${rounds}, ${JSON.stringify(generateLoops().replaced)})`;
-  const expected = (plain.runPython(`${cases}\n${call}`) as string).split('\n');
-  const found = ((await python.run(call)) as string).split('\n');
-  expect(found.length).toBe(expected.length);
-  expect(found.filter((line, index) => line !== expected[index])).toEqual([]);
-  expect(plain.runPython('is_replaced()')).toBe(false);
-  expect(await python.run('is_replaced()')).toBe(true);
+  const rounds = sized({ ci: 5, soak: 300 });
+  expect(await differingCases((expression) => python.run(expression), rounds)).toEqual([]);
 });
 
 test.each([

@@ -1,4 +1,4 @@
-"""Random uses of the loops that Lull replaces in NumPy. python-numpy.full.test.ts compares them."""
+"""Random uses of the loops that Lull replaces in NumPy. e2e/harness/numpy-cases.ts compares them."""
 
 from __future__ import annotations
 
