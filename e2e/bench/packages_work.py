@@ -4,8 +4,11 @@ from __future__ import annotations
 
 import importlib.metadata
 import io
+import statistics
 import time
 from collections.abc import Callable
+from functools import partial
+from pathlib import Path
 
 import lull
 import numpy as np
@@ -72,6 +75,12 @@ def blur() -> Task:
     return lambda: image.filter(ImageFilter.GaussianBlur(3)).save(io.BytesIO(), "png")
 
 
+def program(source: str) -> Task:
+    names: dict[str, Task] = {}
+    exec(source, names)
+    return names["run"]
+
+
 WORK = [
     ("numpy", "arithmetic and exp", arithmetic),
     ("numpy", "a matrix product", product),
@@ -104,6 +113,16 @@ def compare(package: str, name: str, prepare: Callable[[], Task]) -> str:
     return f"{package} {version}, {name}: {ratio:.1f} times native; another job takes {again:.1f} s"
 
 
+def compare_program(file: Path) -> float:
+    prepare = partial(program, file.read_text())
+    [(_, there)] = lull.map(lambda _: measure("numpy", prepare), [0])
+    ratio = there / measure("numpy", prepare)[1]
+    print(f"{file.parent.name}/{file.name}: {ratio:.1f} times native", flush=True)
+    return ratio
+
+
 if __name__ == "__main__":
     for work in WORK:
         print(compare(*work), flush=True)
+    ratios = [compare_program(file) for file in sorted(Path(__file__).parent.glob("numpy/*/*.py"))]
+    print(f"NumPy programs, geometric mean: {statistics.geometric_mean(ratios):.2f} times native")
