@@ -104,7 +104,7 @@ _CHECKPOINT_NOTICE = (
 )
 
 _loader = DonorLoader()
-_call_files: CallFiles | None = None
+_call_files: CallFiles
 _overflows: OverflowReports | None = None
 _takes_contexts = False
 _changes = ChangedVariables(_loader)
@@ -178,8 +178,7 @@ def skip_items(flags: str) -> None:
 
 
 def track_uses(is_checked: bool) -> None:
-    if _call_files is not None:
-        _call_files.use_chain = UseChain(is_checked)
+    _call_files.use_chain = UseChain(is_checked)
 
 
 def track_draws() -> None:
@@ -210,8 +209,7 @@ def call_runner(initializer: int | None, *_stored: object, **_also_stored: objec
     start = None if initializer is None else _loader.objects[initializer]
     if start is not None and _takes_contexts:
         start = functools.partial(_changes.initialize, start)
-    if _call_files is not None:
-        _call_files.begin()
+    _call_files.begin()
     runner = _runner = CallRunner(_loader, start, _overflows, _worker.randomness)
 
     def run(call: tuple[Any, ...], task: Any) -> Any:
@@ -227,8 +225,6 @@ def import_numpy() -> OverflowReports | None:
     """Several jobs may start from the state that this leaves, so it must depend on none of them."""
     sys.modules["random"] = random
     importlib.import_module("numpy.random")
-    if sys.platform != "emscripten":
-        return None
     # A wheel of the user's may have other internals.
     with contextlib.suppress(ImportError, AttributeError):
         raise_linalg_errors()
@@ -236,11 +232,10 @@ def import_numpy() -> OverflowReports | None:
 
 
 def _arrange_files(outputs: Iterable[str] = (), reports_reads: bool = False, **layout: Any) -> None:
-    if _call_files is not None:
-        _call_files.end()
-        mirror_folders(**layout)
-        # What a call reads depends on its interpreter's caches, so honest donors would disagree.
-        _call_files.configure(list(outputs), reports_reads and not _worker.is_checked)
+    _call_files.end()
+    mirror_folders(**layout)
+    # What a call reads depends on its interpreter's caches, so honest donors would disagree.
+    _call_files.configure(list(outputs), reports_reads and not _worker.is_checked)
 
 
 def _seed_default_generators() -> None:
@@ -255,7 +250,7 @@ def _item_recorder(rules: GuardRules | None, keeps_files: bool) -> EffectRecorde
     if settings:
         _arrange_files(**settings)
     elif rules is None:
-        return FileKeeper(_call_files) if _call_files and keeps_files else EffectLogger(_call_files)
+        return FileKeeper(_call_files) if keeps_files else EffectLogger(_call_files)
     return ItemRecorder(_call_files, settings["outputs"] if settings else [])
 
 
@@ -279,7 +274,7 @@ def _watch_imports() -> None:
     """Libraries look for their settings and write their caches when they load, which is no loss."""
     bootstrap = vars(importlib)["_bootstrap"]
     load_module = bootstrap._load_unlocked
-    load_library = _call_files.unrecorded(load_module) if _call_files else load_module
+    load_library = _call_files.unrecorded(load_module)
 
     def load_watched(spec: Any) -> Any:
         module = (load_library if str(spec.origin).startswith("/lib/") else load_module)(spec)
@@ -307,14 +302,13 @@ class Worker:
         reduce_foreign: Callable[[Any], Reduced | None],
         seeded: bool,
         checked: bool,
-        sandbox: Any = None,
+        sandbox: Any,
     ) -> None:
         global _call_files, _overflows, _worker
         _worker, self.is_checked = self, checked
-        if sandbox is not None:
-            # First, so that it sees paths after their translation.
-            journal = sandbox.fileJournal()
-            _call_files = CallFiles(journal, emulate_caller(sandbox.windowsPaths))
+        # The journal comes first, so that it sees paths after their translation.
+        journal = sandbox.fileJournal()
+        _call_files = CallFiles(journal, emulate_caller(sandbox.windowsPaths))
         self._files = InputFiles(_call_files)
         self._decode_input = InputDecoder(_loader, self._files).decode
         self._decode_untrusted = PeerDecoder(_loader.objects).decode
@@ -346,7 +340,7 @@ class Worker:
         renew_authentication_key()
 
     def begin_job(
-        self, code: str, retire: Callable[[], None], is_former: bool, keeps_files: bool = False
+        self, code: str, retire: Callable[[], None], is_former: bool, keeps_files: bool
     ) -> None:
         """`retire` has the interpreter replaced before the next item.
 
@@ -479,8 +473,7 @@ class Worker:
         self._local_generators.report_draws()
         fields, result = self.randomness.end_item(index), self._recorder.end_call(value)
         if _guard is not None:
-            if _call_files is not None:
-                _call_files.check_result(value)
+            _call_files.check_result(value)
             fields.update(_guard.end(value, _runner.raised if _runner else None))
             # If an item's result was lost, its repetition finds the change already made.
             if changed := fields.get("changed") or self._changed_by_item.get(index):

@@ -32,9 +32,7 @@ class _Printed(io.BytesIO):
 
 
 class EffectRecorder:
-    """`files` is None outside the sandbox."""
-
-    def __init__(self, files: CallFiles | None) -> None:
+    def __init__(self, files: CallFiles) -> None:
         self._files = files
         self._of_initializer = NO_EFFECTS
         self._inputs: dict[str, dict[str, None]] = {}
@@ -49,18 +47,17 @@ class EffectRecorder:
 
     @property
     def has_written_outputs(self) -> bool:
-        return self._files is not None and self._files.has_written_outputs
+        return self._files.has_written_outputs
 
     def begin(self) -> None:
-        if self._files is not None:
-            self._files.begin()
+        self._files.begin()
 
     def end_initializer(self) -> None:
         self._of_initializer = self._take()
 
     def end_call(self, value: Any) -> Any:
         earlier, own = self._of_initializer, self._take()
-        if self._files is not None and self._files.use_chain is not None:
+        if self._files.use_chain is not None:
             own = own._replace(uses=self._files.use_chain.take_link())
         if earlier == own == NO_EFFECTS:
             return value
@@ -75,8 +72,6 @@ class EffectRecorder:
         sys.stderr.write(self._take().stdout.decode(errors="replace"))
 
     def _take(self) -> Effects:
-        if self._files is None:
-            return NO_EFFECTS
         effects = self._files.end()
         if differences.variables:
             effects = effects._replace(variables=sorted(differences.variables))
@@ -95,7 +90,7 @@ class EffectRecorder:
 
 
 class ItemRecorder(EffectRecorder):
-    def __init__(self, files: CallFiles | None, outputs: list[str]) -> None:
+    def __init__(self, files: CallFiles, outputs: list[str]) -> None:
         super().__init__(files)
         self._names = [os.path.basename(path) for path in outputs]
 
@@ -121,7 +116,7 @@ class EffectLogger(EffectRecorder):
 class OutputRecorder(EffectRecorder):
     """Also collects standard output."""
 
-    def __init__(self, files: CallFiles | None, is_checked: bool) -> None:
+    def __init__(self, files: CallFiles, is_checked: bool) -> None:
         super().__init__(files)
         self._is_checked = is_checked
         self._printed = _Printed()

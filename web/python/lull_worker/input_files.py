@@ -42,9 +42,9 @@ def input_path(text: str) -> InputPath:
 
 
 class InputFiles:
-    def __init__(self, watched: CallFiles | None) -> None:
+    def __init__(self, watched: CallFiles) -> None:
         self._created: list[InputPath] = []
-        self.add = watched.unrecorded(self._add) if watched else self._add
+        self.add = watched.unrecorded(self._add)
 
     def _add(self, text: str, data: bytes, modified_ms: int = 0) -> InputPath:
         path = input_path(text)

@@ -21,8 +21,6 @@ _NOT_RETURNED_NOTICE = "Lull: {} is not returned, because {}."
 class FileKeeper(EffectRecorder):
     """Undoes what an item has written, so that no result depends on the donor's earlier items."""
 
-    _files: CallFiles
-
     def __init__(self, files: CallFiles) -> None:
         super().__init__(files)
         self._folder = pathlib.Path.cwd()

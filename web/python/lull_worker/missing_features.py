@@ -26,11 +26,10 @@ _TIMERS = ("alarm", "getitimer", "pause", "setitimer")
 
 
 def name_missing_features() -> None:
-    _replace_system(_refused_system)
+    vars(os)["system"] = vars(sys.modules["posix"])["system"] = _refused_system
     vars(signal)["__getattr__"] = _missing_signal_attribute
     vars(hashlib).setdefault("pbkdf2_hmac", _pbkdf2_hmac)
-    if sys.platform == "emscripten":
-        subprocess.Popen.__init__ = _refused_subprocess
+    subprocess.Popen.__init__ = _refused_subprocess  # type: ignore[method-assign]
 
 
 def watch_missing_features() -> None:
@@ -68,11 +67,6 @@ def _note_if_not_found(module: object, name: str, description: str) -> None:
         return found
 
     setattr(module, name, noting_find)
-
-
-def _replace_system(function: Any) -> None:
-    if sys.platform == "emscripten":
-        vars(os)["system"] = vars(sys.modules["posix"])["system"] = function
 
 
 def _refused_system(command: Any) -> int:

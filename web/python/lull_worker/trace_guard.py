@@ -33,7 +33,7 @@ class TraceGuard:
     interpreter.
     """
 
-    def __init__(self, files: CallFiles | None, managed_ids: Callable[[], Set[int]]) -> None:
+    def __init__(self, files: CallFiles, managed_ids: Callable[[], Set[int]]) -> None:
         self._files, self._managed_ids = files, managed_ids
         self._ignored: set[int] = set()
         self._reader = StateReader(self._ignored)
@@ -89,7 +89,7 @@ class TraceGuard:
             self.mutation = f"A call changed {name}."
         if name := changed_name(before.settings, after.settings):
             _note_trace(f"changed {name}")
-        if self._files is not None and (phrase := self._files.take_trace()):
+        if phrase := self._files.take_trace():
             _note_trace(phrase)
         if before.arguments == after.arguments:
             return []

@@ -36,10 +36,9 @@ _early_lookups: list[bytes] = []
 
 
 def watch_process(is_repeatable: bool) -> None:
-    if sys.platform == "emscripten":
-        _watch_sys()
-        vars(os.environ)["_data"] = vars(os.environb)["_data"] = _WatchedVariables(os.environb)
-        _replace_getpid(is_repeatable)
+    _watch_sys()
+    vars(os.environ)["_data"] = vars(os.environb)["_data"] = _WatchedVariables(os.environb)
+    _replace_getpid(is_repeatable)
 
 
 def _watch_sys() -> None:
