@@ -181,50 +181,6 @@ def test_an_optional_import_of_a_library_fails_with_a_remedy_that_works(network,
     assert lull.map(main.corrected, [1]) == ["plotted"]
 
 
-VERSION_NOTE = (
-    "Lull: donors have learn 0.9, and you have 1.0. If this works locally, use their version: "
-    "pip install learn==0.9"
-)
-
-
-@pytest.fixture
-def older_learn(install):
-    install("learn", {"learn.py": "def added(): pass"})
-    yield donor_wheel("learn", "0.9", "class Model:\n    def fit(self): raise ValueError")
-    del sys.modules["learn"]
-
-
-@pytest.mark.filterwarnings("error::lull.LullWarning")
-def test_an_error_names_both_versions_of_a_package_it_involves(open_gateway, script, older_learn):
-    main = script("""
-        import learn
-        def fn(statement): exec(statement, {"learn": learn})
-    """)
-    expected = {
-        "learn.Model().fit()": [VERSION_NOTE],
-        "learn.Model().fit(added=1)": [VERSION_NOTE],
-        "learn.Model().added": [VERSION_NOTE],
-        "learn.added": [VERSION_NOTE],
-        "from learn import added": [VERSION_NOTE],
-        "import learn.added": [VERSION_NOTE],
-        "import tkinter": [],
-        "[].added": [],
-        "eval('open(\"absent\")', vars(learn))": [],
-        "error = ValueError(); raise error from error": [],
-    }
-    with lull.Executor(packages=older_learn) as executor:
-        calls = {statement: executor.submit(main.fn, statement) for statement in expected}
-    notes = {key: getattr(call.exception(), "__notes__", []) for key, call in calls.items()}
-    assert notes == expected
-
-
-def test_versions_are_also_named_if_the_function_cannot_be_loaded(network, script, older_learn):
-    main = script("from learn import added\ndef fn(_): added()")
-    with pytest.raises(lull.ItemError) as raised:
-        lull.map(main.fn, [1], packages=older_learn)
-    assert VERSION_NOTE in str(raised.value)
-
-
 def test_threadpoolctl_lists_libraries_without_a_warning(network):
     source = "from pyodide_js._module import LDSO\nLDSO.loadedLibsByName.as_object_map()"
     code = """import warnings

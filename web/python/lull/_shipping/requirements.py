@@ -111,6 +111,7 @@ class Requirements:
         text = self._imports()
         if self._installed_locally:
             text += f"_installed_locally = {sorted(self._installed_locally)}\n"
+        # Donors do not read these versions, but the keys of `resume=` include this text.
         if self._versions:
             text += f"_local_versions = {dict(sorted(self._versions.items()))}\n"
         # Every shell sets "_".

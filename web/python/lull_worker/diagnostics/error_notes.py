@@ -3,11 +3,8 @@
 from __future__ import annotations
 
 import contextlib
-import functools
-import site
 import sys
 import traceback
-import types
 from collections.abc import Iterator
 
 from lull_worker.notices import for_submitter
@@ -48,7 +45,7 @@ def add_error_notes(error: BaseException, is_call: bool = False) -> list[str]:
     notes: list[str] = []
     # Nothing here may replace the error, which can be of any class, such as a frozen one.
     with contextlib.suppress(Exception):
-        notes = [*_platform_notes(error), *_missing_package_notes(error), *_version_notes(error)]
+        notes = [*_platform_notes(error), *_missing_package_notes(error)]
         # A call's exception comes with its effects, so the client knows which files it lacked.
         if isinstance(error, FileNotFoundError) and not is_call:
             note = for_submitter(_FILES_NOTE, _PAGE_FILES_NOTE)
@@ -92,53 +89,9 @@ def _missing_package_notes(error: BaseException) -> Iterator[str]:
             return
 
 
-def _version_notes(error: BaseException) -> Iterator[str]:
-    # A missing file or a narrow integer is the same in every version.
-    if isinstance(error, (OSError, OverflowError)):
-        return
-    # Declared by lull/_shipping/requirements.py.
-    local_versions = getattr(sys.modules["job"], "_local_versions", {})
-    involved = {
-        module.partition(".")[0]
-        for link in _exception_chain(error)
-        for module in _modules_involved(link)
-    }
-    for module, (package, local) in local_versions.items():
-        if module in involved and (remote := _installed_version(package)) not in (None, local):
-            yield (
-                f"Lull: donors have {package} {remote}, and you have {local}. If this works "
-                f"locally, use their version: pip install {package}=={remote}"
-            )
-
-
-def _modules_involved(error: BaseException) -> Iterator[str]:
-    for frame, _ in traceback.walk_tb(error.__traceback__):
-        yield frame.f_globals.get("__name__") or ""
-    # A name or a parameter that a library lacks leaves no frame in that library.
-    if isinstance(error, ImportError):
-        yield error.name or ""
-    elif isinstance(error, AttributeError) and isinstance(error.obj, types.ModuleType):
-        yield error.obj.__name__
-    elif isinstance(error, AttributeError):
-        yield (error.obj if isinstance(error.obj, type) else type(error.obj)).__module__
-    elif isinstance(error, TypeError) and "unexpected keyword argument" in str(error):
-        # The message does not say whose function it was.
-        yield from list(sys.modules)
-
-
 def _exception_chain(error: BaseException | None) -> Iterator[BaseException]:
     seen = set()
     while error is not None and id(error) not in seen:
         seen.add(id(error))
         yield error
         error = error.__context__ if error.__cause__ is None else error.__cause__
-
-
-@functools.cache
-def _installed_version(package: str) -> str | None:
-    # Imported late, to keep it out of the interpreter's snapshot.
-    from importlib import metadata
-
-    # Searching all of sys.path would count as the call's listing of its working folder.
-    found = metadata.distributions(name=package, path=site.getsitepackages())
-    return next((distribution.version for distribution in found), None)
