@@ -280,6 +280,8 @@ def _watch_imports() -> None:
         module = (load_library if str(spec.origin).startswith("/lib/") else load_module)(spec)
         if is_own_module_object(module):
             vars(module).setdefault("hash", _loader.hash)
+            if isinstance(_guard, TraceGuard):
+                _guard.on_import(module)
         return module
 
     bootstrap._load_unlocked = load_watched

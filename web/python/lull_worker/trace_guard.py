@@ -3,17 +3,11 @@
 from __future__ import annotations
 
 import contextlib
-import importlib
 from collections.abc import Set
 from typing import Any, Callable
 
 from lull._protocol.effects import TraceError
-from lull._traces.ownership import is_own_module_object
-from lull._traces.registrations import (
-    replacing_attribute,
-    watching_log_records,
-    watching_registrations,
-)
+from lull._traces.registrations import watching_log_records, watching_registrations
 from lull._traces.state import State, StateReader, argument_parts, changed_name
 from lull_worker.call_files import CallFiles
 from lull_worker.call_guard import GuardedArguments
@@ -59,7 +53,14 @@ class TraceGuard:
         self._part_digests = self._reader.digests(argument_parts(*arguments))
         self._hooks.enter_context(watching_registrations(_note_trace))
         self._hooks.enter_context(watching_log_records(_note_trace))
-        self._watch_imports()
+
+    def on_import(self, module: object) -> None:
+        """Reads the variables of a user's module that the call has just imported.
+
+        Only changes after that count as side effects of the call.
+        """
+        if self._call is not None:
+            self._imported.append((module, StateReader(self._ignored).read(module, ()).variables))
 
     def may_have_cached(self) -> bool:
         return True
@@ -105,23 +106,6 @@ class TraceGuard:
         if before.function_generators != after.function_generators:
             return "the random generator in its function"
         return "the state of its function" if before.function != after.function else ""
-
-    def _watch_imports(self) -> None:
-        """Reads the variables of each user's module that the call imports, once it has loaded.
-
-        Only changes after that count as side effects of the call.
-        """
-        bootstrap = vars(importlib)["_bootstrap"]
-        load = bootstrap._load_unlocked
-
-        def load_and_read(spec: object) -> object:
-            module = load(spec)
-            if is_own_module_object(module):
-                variables = StateReader(self._ignored).read(module, ()).variables
-                self._imported.append((module, variables))
-            return module
-
-        self._hooks.enter_context(replacing_attribute(bootstrap, "_load_unlocked", load_and_read))
 
     def _raise_earlier_failure(self) -> None:
         if self.mutation:
