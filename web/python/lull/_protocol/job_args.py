@@ -8,21 +8,12 @@ import types
 from collections.abc import Iterable
 from typing import Any, Callable
 
+from lull._values.numbered_pickles import _numbered_object, load_numbered
+
 _IMMUTABLE_ARGS = (type(None), bool, int, float, str, bytes)
 _CODE_TYPES = (type, types.FunctionType, types.ModuleType)
 # Random generators are found by identity to be reseeded. Pyodide's objects cannot be pickled.
 _SHARED_FROM = ("random.", "numpy.random.", "pyodide.", "_pyodide.")
-
-_shared_by_copies: list[object] = []
-"""The objects, such as functions, that all copies of `lull.map`'s `args=` value share.
-
-The value is copied for each item by unpickling it. The pickle refers to these objects by their
-index in this list, which is set for the value being copied.
-"""
-
-
-def _shared_object(index: int) -> object:
-    return _shared_by_copies[index]
 
 
 class _ArgsPickler(pickle.Pickler):
@@ -41,10 +32,10 @@ class _ArgsPickler(pickle.Pickler):
             or issubclass(classes[0], _CODE_TYPES)
             or any(f"{one.__module__}.".startswith(_SHARED_FROM) for one in classes)
         )
-        if not is_shared or value is _shared_object:
+        if not is_shared or value is _numbered_object:
             return NotImplemented
         self.shared.append(value)
-        return _shared_object, (len(self.shared) - 1,)
+        return _numbered_object, (len(self.shared) - 1,)
 
 
 class JobArgs:
@@ -72,5 +63,4 @@ class JobArgs:
             pickler = _ArgsPickler(file := io.BytesIO(), self._is_kept)
             pickler.dump(self._args)
             self._pickle, self._shared = file.getvalue(), pickler.shared
-        _shared_by_copies[:] = self._shared
-        return pickle.loads(self._pickle)
+        return load_numbered(self._pickle, self._shared)
