@@ -12,6 +12,7 @@ from lull._base.generators import (
     RandomGenerator,
     default_generators,
     generator_state,
+    seed_generator,
     set_generator_state,
 )
 from lull._protocol.call_context import UNKNOWN_REPETITION, CallContext, row_keys
@@ -21,13 +22,12 @@ from lull._random.ambiguous_draws import AMBIGUOUS_IN_POOL
 from lull._random.call_streams import CallStreams, seed_from_key
 from lull._random.discovery import find_generators
 from lull._random.entropy import Entropy
-from lull._random.indexed import SHARED_INDEXED_ERROR
+from lull._random.indexed import SHARED_INDEXED_ERROR, base_seed
 from lull._random.seeding_hooks import hook_numpy_generators, hook_standard_generators
 from lull._shipping.loader import Loader
 from lull_worker.default_uses import DefaultUse
 from lull_worker.diagnostics.kept_generators import KeptGenerators
 from lull_worker.diagnostics.one_time_seeds import OneTimeSeeds
-from lull_worker.index_streams import IndexStreams
 from lull_worker.notices import note_difference
 from lull_worker.seedings import Seedings
 
@@ -107,9 +107,10 @@ class ItemRandomness:
         if not self.has_streams:
             self._saved += indexed
             return
-        self._by_index = IndexStreams(
-            self._found, loader.default_seeds, loader.salt, self._is_overridden
-        )
+        for name, generator in default_generators().items():
+            if name in loader.default_seeds:
+                seed_generator(generator, loader.default_seeds[name])
+        self._bases = [(one, self._base_seed(one)) for one in self._saved]
         # A changed variable must not hide that two calls share an indexed generator.
         calls.indexed.load(indexed, keeps_owners=len(roots) == self._root_count)
         calls.indexed.set_repetition(loader.salt or 0)
@@ -219,7 +220,9 @@ class ItemRandomness:
             use.after_seeding(is_explicit)
 
     def _begin_by_index(self, index: int) -> None:
-        self._by_index.begin_item(index)
+        # Every worker loads the same states, so only the index keeps their numbers apart.
+        for generator, base in self._bases:
+            seed_generator(generator, base << 64 | index)
         if self._calls.notes_draws:
             self._calls.draws.watch(default_generators().items())
         self._calls.watch_copies([] if self._seeded else self._found, set())
@@ -251,9 +254,11 @@ class ItemRandomness:
         if self._is_in_call and not is_internal:
             note_difference(_ENTROPY_DIFFERENCE)
 
-    def _is_overridden(self, generator: RandomGenerator) -> bool:
-        """Whether the job's seed replaces a generator's state.
+    def _base_seed(self, generator: RandomGenerator) -> int:
+        """Derives the seed of a generator's streams from its first state, or from the job's seed.
 
-        Unseeded generators already follow from the job's seed, and must keep their numbers.
+        The loader's salt gives different numbers to jobs that were sent the same generator.
         """
-        return self._seeded and not self._seedings.is_unseeded(generator)
+        # Unseeded generators already follow from the job's seed, and must keep their numbers.
+        is_overridden = self._seeded and not self._seedings.is_unseeded(generator)
+        return base_seed(generator, None if is_overridden else self._loader.salt)
