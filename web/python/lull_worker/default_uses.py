@@ -11,8 +11,7 @@ from typing import Any
 
 from lull._base.generators import default_generators, generator_state
 from lull._protocol.default_states import FROM_ENTROPY, pack_default_state
-from lull._random.states import same_state
-from lull_worker.seedings import Seedings
+from lull._random.states import GeneratorWatch, same_state
 
 _STATE_READERS = {"random": "getstate", "numpy.random": "get_state"}
 
@@ -36,7 +35,7 @@ class DefaultUse:
         setattr(module, _STATE_READERS[source], observed_read)
 
     def begin(self) -> None:
-        self._fresh, self._mark = generator_state(self._generator), Seedings.mark(self._generator)
+        self._fresh, self._watch = generator_state(self._generator), GeneratorWatch(self._generator)
         self._has_drawn = self._has_read = False
         self._is_explicit: bool | None = None
         """Whether the call last seeded the generator with a value, and not from the system.
@@ -49,7 +48,7 @@ class DefaultUse:
             self._has_drawn, self._fresh = True, generator_state(self._generator)
 
     def after_seeding(self, is_explicit: bool) -> None:
-        self._is_explicit, self._mark = is_explicit, Seedings.mark(self._generator)
+        self._is_explicit, self._watch = is_explicit, GeneratorWatch(self._generator)
         # A call may save the state, seed the generator for a while, and restore it.
         if self._is_fresh():
             self._is_explicit, self._has_read = None, False
@@ -65,7 +64,7 @@ class DefaultUse:
         self.before_seeding()
         has_used = self._has_drawn or self._has_read
         # NumPy's generator can also be seeded through its own method, which has no hook.
-        if self._is_explicit or Seedings.mark(self._generator) is not self._mark:
+        if self._is_explicit or self._watch.is_reseeded():
             return has_used, pack_default_state(generator_state(self._generator))
         return has_used, None if self._is_explicit is None else FROM_ENTROPY
 

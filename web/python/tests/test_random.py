@@ -166,6 +166,8 @@ def test_a_seeded_generator_that_items_keep_is_refused(network, script, where):
 
 def test_a_numpy_generator_that_items_keep(scientific, script):
     assert_later_items_are_refused(keeping(script, "numpy.random.default_rng(42)"))
+    spawning = keeping(script, "numpy.random.default_rng(42)", body="rng().spawn(1)[0].random()")
+    assert_later_items_are_refused(spawning)
     assert len(set(lull.map(keeping(script, "numpy.random.default_rng()"), range(6)))) == 6
 
 

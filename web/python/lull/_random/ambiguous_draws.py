@@ -10,8 +10,8 @@ import copy
 import functools
 from typing import Any, Callable
 
-from lull._base.generators import RandomGenerator, generator_state, seed_sequence_of
-from lull._random.states import same_state
+from lull._base.generators import RandomGenerator
+from lull._random.states import GeneratorWatch
 
 _CAUSE = "A call draws from a seeded random generator in a partial, a method's object or a copy"
 AMBIGUOUS_IN_POOL = (
@@ -20,32 +20,12 @@ AMBIGUOUS_IN_POOL = (
 )
 
 
-class _Watched:
-    def __init__(self, generator: Any) -> None:
-        self._generator = generator
-        self._sequence = seed_sequence_of(generator) if hasattr(generator, "get_state") else None
-        self._state, self._children = generator_state(generator), self._spawned()
-
-    def _spawned(self) -> object:
-        return getattr(self._current_sequence(), "n_children_spawned", 0)
-
-    def _current_sequence(self) -> object:
-        return getattr(getattr(self._generator, "_bit_generator", None), "_seed_seq", None)
-
-    def is_reseeded(self) -> bool:
-        return self._sequence is not None and self._sequence is not self._current_sequence()
-
-    def is_used(self) -> bool:
-        is_drawn = not same_state(generator_state(self._generator), self._state)
-        return (is_drawn or self._spawned() != self._children) and not self.is_reseeded()
-
-
 class AmbiguousDraws:
     """Watches the generators of one call at a time, from just after Lull has seeded them."""
 
     def __init__(self) -> None:
-        self._originals: dict[int, tuple[_Watched, Callable[[], bool]]] = {}
-        self._copies: dict[int, tuple[_Watched, int]] = {}
+        self._originals: dict[int, tuple[GeneratorWatch, Callable[[], bool]]] = {}
+        self._copies: dict[int, tuple[GeneratorWatch, int]] = {}
         self._bound: set[int] = set()
 
     def watch(
@@ -55,7 +35,7 @@ class AmbiguousDraws:
 
         `bound` has the id of a seeded one in the mapped function, which must not be used at all.
         """
-        self._originals = {id(one): (_Watched(one), test) for one, test in generators}
+        self._originals = {id(one): (GeneratorWatch(one), test) for one, test in generators}
         self._copies, self._bound = {}, bound
         if generators:
             _copy_listeners()[:] = [self._on_copy]
@@ -80,7 +60,7 @@ class AmbiguousDraws:
 
     def _on_copy(self, original: object, twin: object) -> None:
         if id(original) in self._originals:
-            self._copies[id(twin)] = _Watched(twin), id(original)
+            self._copies[id(twin)] = GeneratorWatch(twin), id(original)
 
 
 @functools.cache

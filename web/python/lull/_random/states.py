@@ -8,7 +8,7 @@ import sys
 from collections.abc import Sequence
 from typing import Any, Callable
 
-from lull._base.generators import GeneratorState, RandomGenerator, generator_state
+from lull._base.generators import GeneratorState, RandomGenerator, generator_state, seed_sequence_of
 from lull._protocol.default_states import TWISTER_WORDS
 from lull._values.encoder import Encoder
 
@@ -22,6 +22,29 @@ _BLOCKS_PER_STEP = 2**7
 def same_state(a: GeneratorState, b: GeneratorState) -> bool:
     # NumPy's states contain arrays, which do not compare to a single truth value.
     return bool(a == b) if isinstance(a, tuple) else Encoder({}).encode(a) == Encoder({}).encode(b)
+
+
+class GeneratorWatch:
+    """Tells whether a generator has been used since now, or a NumPy RandomState reseeded."""
+
+    def __init__(self, generator: Any) -> None:
+        self.generator = generator
+        is_legacy = hasattr(generator, "get_state") and not isinstance(generator, random.Random)
+        self._sequence = seed_sequence_of(generator) if is_legacy else None
+        self._state, self._children = generator_state(generator), self._spawned()
+
+    def _spawned(self) -> object:
+        return getattr(self._current_sequence(), "n_children_spawned", 0)
+
+    def _current_sequence(self) -> object:
+        return getattr(getattr(self.generator, "_bit_generator", None), "_seed_seq", None)
+
+    def is_reseeded(self) -> bool:
+        return self._sequence is not None and self._sequence is not self._current_sequence()
+
+    def is_used(self) -> bool:
+        is_drawn = not same_state(generator_state(self.generator), self._state)
+        return (is_drawn or self._spawned() != self._children) and not self.is_reseeded()
 
 
 def seeded_test(generator: RandomGenerator) -> Callable[[], bool]:

@@ -9,9 +9,8 @@ from __future__ import annotations
 import time
 from typing import Any
 
-from lull._base.generators import generator_state
 from lull._random.discovery import find_generators
-from lull._random.states import same_state
+from lull._random.states import GeneratorWatch
 from lull_worker.notices import log_once
 from lull_worker.seedings import Seedings
 
@@ -33,7 +32,7 @@ class KeptGenerators:
     ) -> None:
         self._roots, self._managed = roots, managed
         self._seedings, self._repeatable = seedings, repeatable
-        self._watched: list[tuple[Any, Any, object]] = []
+        self._watched: list[GeneratorWatch] = []
         # A generator in a collection may belong to one item, so its first use is allowed.
         self._unused: set[int] = set()
         self._used: dict[int, Any] = {}
@@ -47,9 +46,7 @@ class KeptGenerators:
         is_power_of_two = self._items & (self._items - 1) == 0
         if start < self._next_search and not is_power_of_two:
             return
-        drawn = {
-            id(one): one for one, *before in self._watched if self._has_continued(one, *before)
-        }
+        drawn = {id(w.generator): w.generator for w in self._watched if self._has_continued(w)}
         is_reused = not drawn.keys() <= self._unused
         self._used.update(drawn)
         self._search()
@@ -61,19 +58,17 @@ class KeptGenerators:
             )
         self._next_search = start + (time.perf_counter() - start + 1e-4) * _SEARCH_INTERVAL
 
-    def _has_continued(self, generator: Any, state: Any, mark: object) -> bool:
-        is_independent = self._seedings.is_unseeded(generator) and not self._repeatable
-        is_reseeded = self._seedings.is_reseeded(generator, mark)
-        return not (is_independent or is_reseeded or same_state(generator_state(generator), state))
+    def _has_continued(self, watch: GeneratorWatch) -> bool:
+        is_independent = self._seedings.is_unseeded(watch.generator) and not self._repeatable
+        is_reseeded = id(watch.generator) in self._seedings.recent
+        return not (is_independent or is_reseeded) and watch.is_used()
 
     def _search(self) -> None:
         shared, indexed = find_generators(self._roots, self._managed, _SEARCHED_OBJECTS)
         indexed = indexed[:_INDEXED_MAX]
         self._used = {id(one): one for one in indexed if id(one) in self._used}
         self._unused = {id(one) for one in indexed} - self._used.keys()
-        self._watched = [
-            (one, generator_state(one), self._seedings.mark(one)) for one in (*shared, *indexed)
-        ]
+        self._watched = [GeneratorWatch(one) for one in (*shared, *indexed)]
         self._seedings.recent.clear()
         # A worker may get only one item, and then never sees the generator used again.
         if shared or indexed:
