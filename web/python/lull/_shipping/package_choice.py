@@ -22,7 +22,7 @@ from lull._shipping.local_packages import (
     time_zone_wheel,
 )
 from lull._shipping.published_wheels import DONOR_PYTHON
-from lull._shipping.site_index import SiteIndex, SiteRelease
+from lull._shipping.site_index import ListedPackage, SiteIndex
 from lull._shipping.specifiers import (
     Requirement,
     canonical_name,
@@ -86,7 +86,7 @@ class _Selection:
             return
         release = self._site.release(name)
         required: list[Requirement] = []
-        implied = [*release.depends] if release else []
+        implied = [canonical_name(one) for one in release["depends"]] if release else []
         if name in self._requested:
             # The wheel that the user passed may be of another version, with other requirements.
             implied += [one.name for one in local.requirements()] if local else []
@@ -115,7 +115,7 @@ class _Selection:
             self._add(Requirement("tzdata"))
 
     def _choose_source(
-        self, wanted: Requirement, local: LocalPackage | None, release: SiteRelease | None
+        self, wanted: Requirement, local: LocalPackage | None, release: ListedPackage | None
     ) -> list[Requirement] | None:
         """Chooses the local or the site's version of a package, and returns its requirements.
 
@@ -123,7 +123,7 @@ class _Selection:
         """
         prefers_local = local is not None and self._prefers(local)
         if release is not None and not prefers_local and self._is_on_site(wanted.name):
-            self.from_site[wanted.name] = release.version
+            self.from_site[wanted.name] = release["version"]
             return self._site.requirements(wanted.name)
         if local is not None and (prefers_local or local.wheel()):
             self.own[wanted.name] = local
@@ -133,11 +133,11 @@ class _Selection:
     def _prefers(self, local: LocalPackage) -> bool:
         if local.name in self._overruled or not local.is_portable:
             return False
-        if (release := self._site.release(local.name)) is None or not release.is_compiled:
+        if (release := self._site.release(local.name)) is None or not release["compiled"]:
             return True
         # A compiled build of the same version is only faster. If the site's version is unknown,
         # there is no choice.
-        return not (release.version in (local.version, "") and self._is_on_site(local.name))
+        return not (release["version"] in (local.version, "") and self._is_on_site(local.name))
 
     def _is_on_site(self, name: str) -> bool:
         return self._site.requirements(name) is not None
@@ -200,9 +200,9 @@ class _Selection:
         example, pandas 3.0 gives wrong results with dateutil 4.
         """
         release = self._site.release(name)
-        if release is None or not release.version:
+        if release is None or not release["version"]:
             return False
-        return major_of(release.version) < major_of(self.own[name].version) <= _MAJOR_VERSION_MAX
+        return major_of(release["version"]) < major_of(self.own[name].version) <= _MAJOR_VERSION_MAX
 
     def other_majors(self, module: str) -> dict[str, str]:
         """Finds the packages behind `module` of which donors would run another major version.
@@ -222,7 +222,7 @@ class _Selection:
         return versions
 
     def _is_compiled(self, name: str) -> bool:
-        return (release := self._site.release(name)) is not None and release.is_compiled
+        return (release := self._site.release(name)) is not None and release["compiled"]
 
     def time_zone_wheel(self, uses_zoneinfo: bool) -> tuple[str, bytes]:
         has_newer_pandas = self._follows_zoneinfo("pandas") == (False, True)

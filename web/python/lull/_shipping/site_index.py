@@ -5,7 +5,7 @@ from __future__ import annotations
 import contextlib
 import threading
 from collections.abc import Iterator
-from typing import Callable, NamedTuple, TypedDict
+from typing import Callable, TypedDict
 
 from lull._base.errors import notify
 from lull._shipping.specifiers import Requirement, canonical_name
@@ -23,15 +23,6 @@ class ListedPackage(TypedDict):
     depends: list[str]
 
 
-class SiteRelease(NamedTuple):
-    """A Python package as the site offers it, with its version, modules and dependencies."""
-
-    version: str
-    is_compiled: bool
-    modules: list[str]
-    depends: list[str]
-
-
 class SiteIndex:
     """The Python packages that the site offers to donors.
 
@@ -42,23 +33,15 @@ class SiteIndex:
     def __init__(
         self, listing: list[ListedPackage], ask: Callable[[str], list[str] | None]
     ) -> None:
-        self._releases = {
-            canonical_name(one["name"]): SiteRelease(
-                one["version"],
-                one["compiled"],
-                one["imports"],
-                [canonical_name(name) for name in one["depends"]],
-            )
-            for one in listing
-        }
+        self._releases = {canonical_name(one["name"]): one for one in listing}
         self._ask = ask
         self._requirements: dict[str, list[Requirement] | None] = {}
 
-    def release(self, name: str) -> SiteRelease | None:
+    def release(self, name: str) -> ListedPackage | None:
         return self._releases.get(name)
 
     def providing(self, module: str) -> list[str]:
-        return [name for name, one in self._releases.items() if module in one.modules][-1:]
+        return [name for name, one in self._releases.items() if module in one["imports"]][-1:]
 
     def requirements(self, name: str) -> list[Requirement] | None:
         """Returns a package's requirements, or None if the site cannot supply the package.
