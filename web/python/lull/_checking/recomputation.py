@@ -19,7 +19,6 @@ from collections.abc import Iterator
 from typing import Any, Callable, NamedTuple, NoReturn
 
 from lull._base.function_names import function_name
-from lull._base.interpreters import start_python
 from lull._checking.cross_check import LocalTask, awaited, run_of_module
 from lull._checking.isolation import Isolation
 from lull._checking.plain_forms import Omitted, plain_copy
@@ -81,10 +80,20 @@ def recompute(request: CheckRequest, called_at: float, seconds: float) -> list[L
 
 
 def _run_check_process(request: bytes) -> bytes:
+    if hasattr(sys, "frozen"):
+        raise OSError("sys.executable would start the application again.")
+    path = [str(folder) for folder in sys.path]
+    code = f"import sys; sys.path[:] = {path!a}; import {__name__} as m; m.serve_check()"
+    options = ["-B", *["-O"] * sys.flags.optimize, f"-Xutf8={sys.flags.utf8_mode}"]
     windows_flags = ("BELOW_NORMAL_PRIORITY_CLASS", "CREATE_NO_WINDOW")
-    flags = sum(getattr(subprocess, name, 0) for name in windows_flags)
-    process = start_python(
-        serve_check, [], sys.path, stderr=subprocess.DEVNULL, creationflags=flags
+    process = subprocess.Popen(
+        [sys.executable, *options, "-c", code],
+        stdin=subprocess.PIPE,
+        stdout=subprocess.PIPE,
+        stderr=subprocess.DEVNULL,
+        # This selects posix_spawn. Even a fork before exec hangs if a thread is in OpenBLAS.
+        close_fds=sys.platform == "win32",
+        creationflags=sum(getattr(subprocess, name, 0) for name in windows_flags),
     )
     atexit.register(process.kill)
     reports, _ = process.communicate(request)
