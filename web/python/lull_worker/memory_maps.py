@@ -6,6 +6,7 @@ then, and NumPy closes the descriptor at once. So mappings are private here, and
 
 from __future__ import annotations
 
+import functools
 import mmap
 import os
 import sys
@@ -15,7 +16,6 @@ from typing import Any
 _BLOCK_BYTES = 65_536
 
 _writable: weakref.WeakSet[FileMapping] = weakref.WeakSet()
-_watches_opens = False
 
 
 def replace_mmap() -> None:
@@ -103,12 +103,10 @@ def _merged(base: bytearray, own: bytes, other: bytes) -> bytes:
     return bytes(theirs if mine == was else mine for was, mine, theirs in zip(base, own, other))
 
 
+@functools.cache
 def _watch_opens() -> None:
     """Only from the first mapping on, because an audit hook slows every audited call."""
-    global _watches_opens
-    if not _watches_opens:
-        _watches_opens = True
-        sys.addaudithook(_save_before_open)
+    sys.addaudithook(_save_before_open)
 
 
 def _save_before_open(event: str, args: tuple[Any, ...]) -> None:

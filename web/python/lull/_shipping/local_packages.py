@@ -13,7 +13,7 @@ import zipfile
 import zoneinfo
 from collections.abc import Iterable, Mapping
 
-from lull._base.errors import notify
+from lull._base.errors import notify_once
 from lull._base.modules import is_own_path, is_standard_module
 from lull._shipping.accelerators import accelerated_names, loads_shared_library
 from lull._shipping.published_wheels import COMPILED_FILE, WheelError, published_wheel
@@ -88,7 +88,10 @@ class LocalPackage:
             except WheelError as error:
                 self._is_unpublished = error.is_final
                 # This is only a notice, since the job may not need the package.
-                _report_once(f"no wheel of {self.name} {self.version} is sent: {error}")
+                notify_once(
+                    f"no wheel of {self.name} {self.version} is sent: {error}. If the job needs "
+                    "one, pass it in packages= or with --package."
+                )
         return self._published
 
     def locate(self, name: str) -> str:
@@ -122,11 +125,6 @@ class LocalPackage:
         )
         files = {name: path.read_bytes() for name, path in paths.items()}
         return _make_wheel(self.name, self.version, files, info)
-
-
-@functools.cache
-def _report_once(message: str) -> None:
-    notify(f"{message}. If the job needs one, pass it in packages= or with --package.")
 
 
 def has_time_zones() -> bool:
