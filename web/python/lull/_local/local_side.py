@@ -72,12 +72,7 @@ class LocalSide(CallEncoder):
             # Load the shared files now, so that a mistyped path raises in the constructor.
             _ = self._session.files
         self.tracker = tracker = TaskTracker(
-            self.receiver,
-            setup.processes or 1,
-            self._reporter,
-            self._offers.lock,
-            pickler,
-            self._offers.log,
+            self.receiver, setup.processes or 1, self._reporter, self._offers.lock, pickler
         )
         self._kind = _kind_of_workers(setup.context, options)
         # Further forks would run the initializer again, which may then wait for ever for its id.

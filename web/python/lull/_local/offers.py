@@ -12,7 +12,7 @@ from collections.abc import Hashable
 from typing import Any, Callable
 
 from lull._checking.sample_check import function_key
-from lull._local.call_log import CallLog
+from lull._local.call_log import log_calls
 from lull._local.calls import Calls
 from lull._local.choice import spans_for_donors
 from lull._local.messages import EncodedCalls, EncodingOrder
@@ -50,7 +50,7 @@ class Offers:
     def __init__(self) -> None:
         self.lock = threading.RLock()
         """The lock that guards the tasks of all pools, and the records of what donors got."""
-        self.payoff, self.log = Payoff(), CallLog(self.lock)
+        self.payoff = Payoff()
         self.sender = Sender(self.lock, self.payoff, self.keep_local, self.note_failure)
         self._workloads: dict[Hashable, Workload] = {}
         self._encoding: set[Workload] = set()
@@ -121,7 +121,7 @@ class Offers:
                 if span.start >= span.task.next_row and not workload.is_local:
                     span.task.spans[span.start] = span
                     tracker.span_count += 1
-                    self.log.note_offer(span)
+                    log_calls(span.task, span.start, span.end, "offered to donors")
             workload.was_offered, workload.argument_bytes = True, size / rows
             cost = encoded.seconds + len(items) * sending_cost(
                 rows // len(items), size / len(items)
@@ -136,13 +136,12 @@ class Offers:
             rows, workload = span.end - span.start, span.task.workload
             seconds = rows * workload.seconds_per_row
             span.is_used = True
-            self.log.note_outcome(span.task, span.start, "used a donor's result")
             workload.used_rows += rows
             workload.judged += 1
             tracker.reporter.donated += rows
             spared = seconds - receiving_cost(seconds) - judging_seconds
             tracker.reporter.saved_seconds += spared / tracker.processes
-            tracker.advance(span.task, span.end)
+            tracker.advance(span.task, span.end, "used a donor's result")
             if judging_seconds < max(seconds, _JUDGING_SECONDS_TOLERATED):
                 workload.note_gain()
             else:
@@ -174,7 +173,6 @@ class Offers:
                     if is_unfit and tracker.saved_answers:
                         tracker.saved_answers.discard(spans)
                     kept = tuple(span for span in spans if span.is_restored and not is_unfit)
-                    self.log.note_withdrawal(task, reason, kept)
                     tracker.drop_spans(task, task.rows, kept)
                     task.offered_from, task.probes = task.rows, kept
             self.sender.retire_job()

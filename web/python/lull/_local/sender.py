@@ -19,6 +19,7 @@ from lull._jobs.call import CallFuture, CallGroup, CallThread, JobCall
 from lull._jobs.dispatcher import BATCH_BYTES_MAX
 from lull._jobs.job_code import BundleCode, job_key
 from lull._jobs.open_job import OpenJob, send_calls
+from lull._local.call_log import log_calls
 from lull._local.payoff import (
     GATEWAY_SECONDS,
     JOB_SECONDS,
@@ -200,7 +201,7 @@ class Sender:
                 self._fail(tracker, span, str(future.exception()))
 
     def _fail(self, tracker: TaskTracker, span: Span, reason: str) -> None:
-        tracker.log.note_outcome(span.task, span.start, "ran here after failing on donors", reason)
+        log_calls(span.task, span.start, span.end, "failed on donors", reason)
         del span.task.spans[span.start]
         tracker.span_count -= 1
         self._on_failure(tracker, span.task.workload, reason)

@@ -67,6 +67,8 @@ class Task:
     # `offered_from` ignores these, as it covers only the ranges taken from the end of the task.
     probes: tuple[Span, ...] = ()
     """The ranges of calls that were sent to donors early: as a trial, or in an earlier run."""
+    first_call = 0
+    """How many calls of the function were submitted before this task, for the debug log."""
     next_row = 0
     """The index of the first call that has neither begun locally nor taken a donor's result."""
     endpoint: Endpoint

@@ -12,7 +12,7 @@ from collections.abc import Container, Iterable, Iterator
 from typing import Any, Callable
 
 from lull._base.errors import LullError
-from lull._local.call_log import CallLog
+from lull._local.call_log import log_calls
 from lull._local.link import Endpoint, LinkServer
 from lull._local.reporter import Reporter
 from lull._local.saved_answers import SavedAnswers
@@ -57,11 +57,9 @@ class TaskTracker:
         reporter: Reporter,
         lock: threading.RLock,
         pickler: Any,
-        log: CallLog,
     ) -> None:
         self.receiver, self.session, self.processes = receiver, receiver.session, processes
         self.reporter, self.lock, self.pickler = reporter, lock, pickler
-        self.log = log
         self.saved_answers = SavedAnswers(receiver.saved) if receiver.saved else None
         self.tasks: dict[int, Task] = {}
         """The unfinished tasks by their ids, in the order of their submission."""
@@ -107,7 +105,8 @@ class TaskTracker:
             task.endpoint, self.tasks[task.id] = self.endpoint, task
             self.waiting_rows[task.workload] += task.rows
             self.reporter.submitted += task.rows
-            self.log.add(task)
+            task.first_call = task.workload.submitted
+            task.workload.submitted += task.rows
             self._restore_answers(task)
             if task.group and task.group.is_interrupted:
                 self._mark_cancelled([task])
@@ -121,7 +120,7 @@ class TaskTracker:
                 task.spans[span.start] = span
                 self.span_count += 1
                 task.workload.answers += 1
-                self.log.note_offer(span, "have a donor's result from an earlier run")
+                log_calls(task, span.start, span.end, "have a donor's result from an earlier run")
 
     def add_all(self, workload: Workload, tasks: Iterable[Task], rows: int) -> Iterator[Task]:
         """Adds and yields a map's tasks one by one, as the pool reads them.
@@ -139,14 +138,15 @@ class TaskTracker:
         finally:
             self._announce(workload, -rows)
 
-    def advance(self, task: Task, row: int, outcome: str = "") -> None:
+    def advance(self, task: Task, row: int, outcome: str = "", reason: str = "") -> None:
         """Records that a task's calls before index `row` have begun, and so need no donor.
 
-        If those calls will not run at all, `outcome` gives the reason for the debug log.
+        `outcome` and its `reason` are for the debug log, unless the calls simply ran here.
         """
         with self.lock:
             if row > task.next_row:
-                self.log.advance(task, row, outcome)
+                reason = reason if outcome else task.local_reason or task.workload.local_reason
+                log_calls(task, task.next_row, row, outcome or "ran here", reason)
                 self.waiting_rows[task.workload] -= row - task.next_row
                 self.reporter.finished += row - task.next_row
                 task.next_row = row
@@ -252,7 +252,6 @@ class TaskTracker:
             server.close()
         for task in abandoned:
             self.finish(task)
-        self.log.flush()
 
     def _mark_cancelled(self, tasks: list[Task]) -> None:
         for task in tasks:

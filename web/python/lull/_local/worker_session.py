@@ -31,6 +31,7 @@ from lull._protocol.effects import Effects
 
 # This lock makes checking the files of an answer and writing its outputs one step.
 _applying = threading.Lock()
+_TOO_LATE = "ran here, because no donor's result had arrived in time"
 
 
 class WorkerSession(ScriptRequests):
@@ -78,7 +79,7 @@ class WorkerSession(ScriptRequests):
                 outputs, may_unpickle = span.workspace.outputs, tracker.session.options.unpickles
                 answer = Answer(span.end, span.answer[1], span.precondition, may_unpickle, outputs)
             else:
-                tracker.advance(task, row + 1)
+                tracker.advance(task, row + 1, _TOO_LATE if span else "")
         ordered = self._offers.order(tracker, task) if task.workload in self._warm else None
         order, self._ordered = ordered or (None, [])
         with tracker.lock:
@@ -102,9 +103,8 @@ class WorkerSession(ScriptRequests):
 
     def refuse(self, id: int, start: int, reason: str) -> None:
         task = self._task(id)
-        self._tracker.log.note_outcome(task, start, "ran here, rejecting a donor's result", reason)
         span = task.spans.get(start)
-        self._tracker.advance(task, start + 1)
+        self._tracker.advance(task, start + 1, "ran here, rejecting a donor's result", reason)
         # An outdated result of an earlier run says nothing about the present donors.
         if not (span and span.is_restored):
             self._offers.note_failure(self._tracker, task.workload, reason)
@@ -121,8 +121,7 @@ class WorkerSession(ScriptRequests):
                 self.refuse(id, start, str(refusal))
                 return DROP_ANSWER
             if task.workload.needs_check and self._tracker.session.options.verifies_donors:
-                self._tracker.log.note_outcome(task, start, "ran here to check a donor's result")
-                self._tracker.advance(task, span.end)
+                self._tracker.advance(task, span.end, "ran here to check a donor's result")
                 return CHECK_ANSWER
             if task.saved:
                 task.saved.note_donated(answer[0], effects, span.workspace)

@@ -29,7 +29,7 @@ class Workload:
 
         Each is measured on the latest calls sent to or returned by donors, and is 0 until then.
         """
-        self.answers = self.checks = self.used_rows = 0
+        self.submitted = self.answers = self.checks = self.used_rows = 0
         self.judged = 0
         """How many of the donors' results have been used or checked."""
         self.has_differed = self.was_offered = False
