@@ -2,10 +2,12 @@
 
 from __future__ import annotations
 
+import sys
 import threading
 from collections.abc import Iterable
 from typing import Any, Callable, NamedTuple
 
+from lull._base.interruptible import is_interrupted
 from lull._jobs.pieces import ItemSplitter
 from lull._options.options import Options
 from lull._receiving.receiver import Receiver
@@ -84,6 +86,16 @@ class CallEncoder:
         passive = Fingerprint(call := self.initializer[:2], JobPickler((), is_passive=True))
         self.is_passive = not (passive.placeholders and is_sendable(call))
         return not self.is_passive
+
+    def leave(self) -> None:
+        """Marks the pool's calls as abandoned, if the script exits it on Ctrl-C or a failed call.
+
+        With `resume=`, if this same process then repeats the calls, as when a notebook cell is
+        rerun, they get the saved results instead of being treated as additional calls.
+        """
+        has_error = isinstance(sys.exc_info()[1], Exception) and self.receiver.has_failure
+        if is_interrupted() or has_error:
+            self.receiver.abandon()
 
     def renew(self) -> None:
         """Forgets the collected code and variables, so that later calls get current values."""

@@ -5,7 +5,6 @@ from __future__ import annotations
 import collections
 import contextlib
 import functools
-import sys
 import threading
 import time
 from collections.abc import Iterator
@@ -15,7 +14,6 @@ from lull._base.errors import ItemError, LullError, notify
 from lull._base.interruptible import (
     InterruptSafeCondition,
     is_exiting_after_interrupt,
-    is_interrupted,
     wait_interruptibly,
 )
 from lull._checking.recomputation import CheckRequest
@@ -60,7 +58,7 @@ class Dispatcher(CallEncoder):
         self._changed = InterruptSafeCondition(self._lock)
         self._unsettled: set[CallFuture] = set()
         self._holds, self._last_call_at = 0, 0.0
-        self._is_closed = self._has_failure = False
+        self._is_closed = False
         # This event replaces Thread.join: once that is interrupted, Python before 3.13 exits
         # without waiting for the thread.
         self._finished: threading.Event | None = None
@@ -120,14 +118,6 @@ class Dispatcher(CallEncoder):
             futures = list(self._unsettled)
         cancel_futures(futures)
         self.leave()
-
-    def leave(self) -> None:
-        """Prepares for a retry if the script is leaving the pool by Ctrl-C or an exception.
-
-        With `resume=`, repeating the calls then reuses their saved results.
-        """
-        if is_interrupted() or (self._has_failure and isinstance(sys.exc_info()[1], Exception)):
-            self.receiver.abandon()
 
     @contextlib.contextmanager
     def blocking(self) -> Iterator[None]:
@@ -199,7 +189,7 @@ class Dispatcher(CallEncoder):
                 job_registry.spoil(job_id)
             call.future.changed_arguments = effects.changed_arguments
             activity.failed += error is not None
-            self._has_failure |= error is not None
+            self.receiver.has_failure |= error is not None
         call.future.resolve(value, error)
 
     def _close_idle_jobs(self) -> None:
@@ -211,7 +201,7 @@ class Dispatcher(CallEncoder):
             future.claim()
             self._on_settled(future)
         elif isinstance(future.exception(), (LullError, ItemError)):
-            self._has_failure = True
+            self.receiver.has_failure = True
             # A local run would have succeeded, so the script may never ask for the result.
             if self.options.front_end.inherits_globals and not self._has_reported_failure:
                 notify(str(future.exception()))

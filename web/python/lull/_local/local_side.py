@@ -21,7 +21,6 @@ from collections.abc import Iterable, Iterator
 from concurrent.futures import Future
 from typing import TYPE_CHECKING, Any, Callable
 
-from lull._base.interruptible import is_interrupted
 from lull._base.weak_method import weak_method
 from lull._jobs.call import CallGroup, CallThread
 from lull._jobs.call_encoder import CallEncoder, WorkerSetup
@@ -205,16 +204,6 @@ class LocalSide(CallEncoder):
                 self.tracker.cancel()
                 self.leave()
             raise
-
-    def leave(self) -> None:
-        """Marks the pool's calls as abandoned, if the script exits it on Ctrl-C or a failed call.
-
-        With `resume=`, if this same process then repeats the calls, as when a notebook cell is
-        rerun, they get the saved results instead of being treated as additional calls.
-        """
-        has_error = isinstance(sys.exc_info()[1], Exception) and self.tracker.has_failure
-        if is_interrupted() or has_error:
-            self.receiver.abandon()
 
     def wait_for_undoing(self) -> None:
         """With `resume=`, waits until the file writes of cancelled calls have been undone.

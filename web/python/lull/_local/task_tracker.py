@@ -72,7 +72,6 @@ class TaskTracker:
         """The function that kills the workers which run the tasks with the given ids."""
         self.on_idle: Callable[[], None] = lambda: None
         self.on_disconnect: Callable[[], None] = lambda: None
-        self.has_failure = False
         self.helpers: weakref.WeakSet[TaskExecutor] = weakref.WeakSet()
         """The extra executors that run the calls whose code the usual workers cannot load.
 
@@ -164,7 +163,7 @@ class TaskTracker:
         If `resume=` refused to run the task, the reason is kept for the final report, because a
         script that does not read its results would never see it.
         """
-        self.has_failure |= error is not None
+        self.receiver.has_failure |= error is not None
         if isinstance(error, LullError) and error.code == "refused":
             self.reporter.refusal = self.reporter.refusal or str(error)
 

@@ -212,7 +212,7 @@ class WorkerSession(ScriptRequests):
             task.saved.drawn = {*task.saved.drawn, *drawn}
             task.outcome = task.load(result)
             if not task.saved.save_local(*task.outcome):
-                self._tracker.has_failure = True
+                self._tracker.receiver.has_failure = True
 
     def _task(self, id: int) -> Task:
         task = self._tracker.tasks.get(id)

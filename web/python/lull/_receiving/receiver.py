@@ -62,6 +62,7 @@ class Receiver:
         # The folder of `resume=` must exist before files are listed, as it will in the next run.
         self.saved = SavedResults(options.resume, session) if options.resume else None
         self.reused = ReusedResults()
+        self.has_failure = False
         self.outputs = None if options.front_end.is_pool else JobOutputs(session.files)
         self.check = CrossCheck(_obstacle(options)) if options.cross_checks else None
 
