@@ -32,13 +32,16 @@ def disturb(event, arguments):
     if is_write and next(writes) == kill_at:
         os._exit(9)
     if event == "os.rename" and next(outputs) == interrupt_at:
-        signal.pthread_kill(threading.main_thread().ident, signal.SIGINT)
-        is_handled.wait()
+        # CPython overlooks a signal that arrives just before the main thread blocks on a lock.
+        while not is_handled.is_set():
+            signal.pthread_kill(threading.main_thread().ident, signal.SIGINT)
+            is_handled.wait(1)
 
 
 def interrupt(*_):
-    is_handled.set()
-    raise KeyboardInterrupt
+    if not is_handled.is_set():
+        is_handled.set()
+        raise KeyboardInterrupt
 
 
 def mix_sides(chance):
