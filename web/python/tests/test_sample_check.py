@@ -75,6 +75,8 @@ def test_each_kind_of_pool_is_checked(open_gateway, script):
         return dask.compute(dask.delayed(fn)(100_000), scheduler="lull", cross_check=True)
 
     for run in (with_pool, with_executor, with_joblib, with_dask):
+        # The pools would share the function's first four batches, and timing decides their number.
+        sample_check._check_histories.clear()
         with pytest.raises(lull.LullError) as raised:
             run(script(OVERFLOW).total)
         assert str(raised.value) == f"total(100000): {MISMATCH}", run.__name__
