@@ -5,11 +5,13 @@ import { donate } from '../../harness/profile.ts';
 
 test.use({ serverEnv: { GROUP_PEERS_MAX: '2' } });
 
-/** The sandbox that gets the first item stays six times slower than the others. */
-const code = `let ms = 100;
-export default async (item) => {
-  if (item === 0) ms = 600;
-  await new Promise((resolve) => setTimeout(resolve, ms));
+/**
+ * The job's code is six times slower in a browser with this harmless setting. A variable cannot
+ * mark the slow donor, because an idle sandbox is replaced.
+ */
+const slowBrowser = { extraArgs: ['--js-flags=--stack-trace-limit=11'] };
+const code = `export default async (item) => {
+  await new Promise((resolve) => setTimeout(resolve, Error.stackTraceLimit === 11 ? 600 : 100));
   return item * 2;
 };`;
 
@@ -17,7 +19,7 @@ test('the page names the donor that is slow and the one that has paused, and sho
   cluster,
 }) => {
   const { page } = await cluster.join('/network');
-  const slow = await cluster.donor();
+  const slow = await cluster.donor(slowBrowser);
   await waitForCommitted(page, await submitRange(page, 'Class', code, 5_000), 1);
   const leaving = await cluster.donor();
   const { page: amira } = await cluster.join('/settings');
