@@ -1,8 +1,6 @@
 // Tabs in two home networks, each behind its own NAT router, compute for each other.
-import { writeFile } from 'node:fs/promises';
 import { expect } from '@playwright/test';
 import type { Page } from 'playwright';
-import { ensureBrowser } from '../../../web/client/node/chromium/browser.mjs';
 import { expectDoubles, openProfile, submitRange, waitingCode } from '../../harness/cluster.ts';
 import { selectOtherMachine } from '../../harness/navigation.ts';
 import { startFirefox, type Firefox } from '../../harness/firefox.ts';
@@ -50,14 +48,15 @@ async function computesFor(submitter: Page, donor: Page, way: string): Promise<v
   }
 }
 
-/** The donor must be in home b. */
-async function computesForCommandLine(shell: Shell, env: NodeJS.ProcessEnv): Promise<void> {
+async function mapInHomeA(shell: Shell) {
   await shell.write({ 'square.mjs': 'export default (n) => n * n;' });
   const map = lull('map', 'square.mjs', '--range', '1..4', '--redundancy', '1', '--url', homes.url);
-  expect(await shell.run([...homes.into('a'), ...map], env)).toMatchObject({
-    code: 0,
-    stdout: '1\n4\n9\n',
-  });
+  return shell.run([...homes.into('a'), ...map], withoutBrowser);
+}
+
+/** The donor must be in home b. */
+async function computesForCommandLine(shell: Shell): Promise<void> {
+  expect(await mapInHomeA(shell)).toMatchObject({ code: 0, stdout: '1\n4\n9\n' });
 }
 
 test('tabs and the command line behind port-preserving NATs connect through STUN', async ({
@@ -66,7 +65,7 @@ test('tabs and the command line behind port-preserving NATs connect through STUN
   setRouters('open');
   await homes.serve('stun');
   await computesFor(...(await tabs()), 'directly, over the internet');
-  await computesForCommandLine(shell, withoutBrowser);
+  await computesForCommandLine(shell);
 });
 
 test(
@@ -87,21 +86,23 @@ test(
     await homes.serve('turn');
     await Promise.all(pages.map((page) => page.reload()));
     await computesFor(...pages, 'through a TURN server');
-    await computesForCommandLine(shell, withoutBrowser);
+    await computesForCommandLine(shell);
   },
 );
 
 test(
-  'with UDP blocked, tabs and the command line connect through TURN over TCP',
+  'with UDP blocked, tabs connect through TURN over TCP, and the command line asks for the relay',
   { tag: '@soak-only' },
   async ({ shell }) => {
     setRouters('no-udp');
     await homes.serve('turn');
     await computesFor(...(await tabs()), 'through a TURN server');
-    // Only TURN over TCP needs a browser.
-    const browser = `#!/bin/sh\nexec '${ensureBrowser()}' ${homes.chromiumArgs.join(' ')} "$@"\n`;
-    await writeFile(`${shell.folder}/browser`, browser, { mode: 0o700 });
-    await computesForCommandLine(shell, { CHROMIUM: `${shell.folder}/browser` });
+    expect(await mapInHomeA(shell)).toMatchObject({
+      code: 3,
+      stderr: expect.stringContaining('RELAY_GIB_PER_DAY'),
+    });
+    await homes.serve('turn', { RELAY_GIB_PER_DAY: '1' });
+    await computesForCommandLine(shell);
   },
 );
 
@@ -118,7 +119,7 @@ for (const [index, a] of kinds.entries())
         await computesFor(...(await tabs()), 'through this site’s relay');
         // The donor's links end with the server, and come back by themselves.
         await homes.serve('http-only');
-        await computesForCommandLine(shell, withoutBrowser);
+        await computesForCommandLine(shell);
       },
     );
   }
@@ -150,7 +151,7 @@ for (const a of kinds)
         await homes.serve('http-only');
         const donor = await firefoxTab('b');
         await donor.evaluate(setDonating, true);
-        await computesForCommandLine(shell, withoutBrowser);
+        await computesForCommandLine(shell);
         const [chromium, firefox] = [await tab('a'), await firefoxTab('a')];
         expect(await chromium.evaluate(doubles)).toEqual([2, 4, 6]);
         expect(await firefox.evaluate(doubles)).toEqual([2, 4, 6]);
