@@ -11,6 +11,8 @@ const tabsInFirstGroup = Number(process.env['CLASS_TABS'] ?? 3);
 const tabsInSecondGroup = 3;
 
 test('an iterating pool uses the donors of both groups @soak @soak-only', async ({ shell }) => {
+  // The peers saturate two cores, on which the test can take more than five minutes.
+  test.setTimeout(900_000);
   const { cluster, close } = await openCluster();
   const { url } = cluster.server;
   const several = <T>(length: number, open: (n: number) => Promise<T>) =>
