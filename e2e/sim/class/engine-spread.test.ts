@@ -42,6 +42,19 @@ test('if the first in line leaves, the second downloads the rest', async () => {
   expect(spread.copies).toBeLessThan(2);
 });
 
+test.each([
+  { relayedMs: 7_000, source: 'a member', copies: 1 },
+  { relayedMs: 3_600_000, source: 'the site', copies: 2 },
+])('a donor who is relayed for $relayedMs ms reads from $source', async ({ relayedMs, copies }) => {
+  const spread = await EngineSpread.of(segments);
+  await spread.join();
+  await spread.submit();
+  await spread.finish();
+  await spread.join({}, relayedMs);
+  await spread.finish();
+  expect(spread.copies).toBe(copies);
+});
+
 test('a donor who has stopped donating passes nothing on', async () => {
   const spread = await EngineSpread.of(segments);
   const { tab } = await spread.join();

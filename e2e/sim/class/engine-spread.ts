@@ -8,7 +8,7 @@ import {
   groupPeersMax,
   manifestVersion,
 } from '../../../web/protocol/limits.ts';
-import type { Sandbox, SharedEngine } from '../../../web/platform/ports.ts';
+import type { Link, Sandbox, SharedEngine, Transport } from '../../../web/platform/ports.ts';
 import {
   MultiGroupNetwork,
   type UplinkedPeer,
@@ -52,10 +52,17 @@ export class EngineSpread {
     });
   }
 
-  /** `changes` can make the donor misbehave towards its peers. */
-  async join(changes: Partial<SharedEngine> = {}): Promise<NewDonor> {
+  /**
+   * `changes` can make the donor misbehave towards its peers. For the first `relayedMs`, its links
+   * pass through the server.
+   */
+  async join(changes: Partial<SharedEngine> = {}, relayedMs = 0): Promise<NewDonor> {
     const file = new PartialFile(this.hashes.length * engineSegmentBytes, engineSegmentBytes);
-    const donor = { file, tab: await this.net.add({ sandbox: this.#sandboxWith(file, changes) }) };
+    const tab = await this.net.add({
+      sandbox: this.#sandboxWith(file, changes),
+      ...(relayedMs > 0 && { transport: (plain) => this.#relayedAtFirst(plain, relayedMs) }),
+    });
+    const donor = { file, tab };
     this.donors.push(donor);
     return donor;
   }
@@ -64,6 +71,26 @@ export class EngineSpread {
   async finish(donors: readonly NewDonor[] = this.donors): Promise<void> {
     const isLoaded = ({ file }: NewDonor) => file.missingSegments().length === 0;
     await this.net.clock.until(() => donors.every(isLoaded), 1_200_000, 'the engine everywhere');
+  }
+
+  #relayedAtFirst(plain: Transport, ms: number): Transport {
+    const { clock } = this.net;
+    const directAt = clock.now() + ms;
+    let onLink: (link: Link) => void;
+    const relay = (link: Link): Link => {
+      if (clock.now() >= directAt) return link;
+      const upgrade = () => plain.dial(link.remote).then((to) => to.ok && onLink(to.value));
+      clock.after(directAt - clock.now(), () => void upgrade());
+      return Object.assign(link, { isFallback: true, route: () => Promise.resolve('server') });
+    };
+    return {
+      ...plain,
+      start(self, listener) {
+        onLink = listener;
+        return plain.start(self, (link) => listener(relay(link)));
+      },
+      dial: (peer) => plain.dial(peer).then((to) => (to.ok ? success(relay(to.value)) : to)),
+    };
   }
 
   #sandboxWith(file: PartialFile, changes: Partial<SharedEngine>): Sandbox {

@@ -11,7 +11,8 @@ import type { PeerId } from '../../../lib/ids.ts';
 import type { Transfer } from '../../../protocol/jobs/activity.ts';
 import type { Runtime } from '../../../protocol/jobs/runtimes.ts';
 import { FaultError, success, type Outcome } from '../../../lib/outcome.ts';
-import type { Platform, SharedEngine } from '../../../platform/ports.ts';
+import { connectTimeoutMs } from '../../../protocol/limits.ts';
+import type { Cancel, Platform, SharedEngine } from '../../../platform/ports.ts';
 import { storesForOthers, type Member } from '../../../protocol/contracts/membership.ts';
 import type { Bus } from '../../../platform/service.ts';
 
@@ -104,6 +105,7 @@ export class EngineSwarm {
    * Reads segments until the engine is whole, or no member is left to ask. The site sends the rest.
    */
   async #readFromMembers(name: EngineName, engine: SharedEngine): Promise<void> {
+    await this.#waitForDirectLinks();
     const entry: { chosen: Promise<number>; value?: number } = {
       chosen: this.#survey(name, false).then(
         (places) => (entry.value = 1 + Math.max(0, ...places.map(({ ticket }) => ticket))),
@@ -140,27 +142,48 @@ export class EngineSwarm {
       await Promise.all(Array.from({ length: sourcesMax }, readFromNearest));
   }
 
-  /** Lists the members that have the engine or are loading it. */
-  async #survey(name: EngineName, waitsForChoice: boolean): Promise<Place[]> {
-    const { bus } = this;
-    // What passes through the server takes as much of its uplink as a download.
-    const listed = await bus.ask(networkContract.listRoutes, {});
+  /**
+   * The members that may pass on an engine, by their route. What passes through the server takes as
+   * much of its uplink as a download, so relayed members are never asked.
+   */
+  async #possibleSources(): Promise<Record<'direct' | 'relayed', Member[]>> {
+    const listed = await this.bus.ask(networkContract.listRoutes, {});
     const isRelayed = (peer: PeerId) =>
       listed.ok && listed.value.body.routes.some((to) => to.peer === peer && to.route === 'server');
-    const asked = this.members
+    const sources = this.members
       .slice(1)
-      .filter((member) => member.status === 'alive' && storesForOthers(member))
-      .filter(({ peer }) => !isRelayed(peer))
-      .map(async ({ peer }) => {
-        const options = { peer, timeoutMs: waitsForChoice ? 2 * surveyMsMax : surveyMsMax };
-        const reply = await bus.ask(
-          executorContract.getEngineTicket,
-          { ...name, waitsForChoice },
-          options,
-        );
-        const ticket = reply.ok ? reply.value.body.ticket : null;
-        return ticket === null ? [] : [{ peer, ticket }];
-      });
+      .filter((member) => member.status === 'alive' && storesForOthers(member));
+    return {
+      direct: sources.filter(({ peer }) => !isRelayed(peer)),
+      relayed: sources.filter(({ peer }) => isRelayed(peer)),
+    };
+  }
+
+  /**
+   * A visitor's links are relayed until they donate, and their first work may come before the direct
+   * links do. This waits as long as such a dial may take.
+   */
+  async #waitForDirectLinks(): Promise<void> {
+    const areAllDirect = async () => (await this.#possibleSources()).relayed.length === 0;
+    if (await areAllDirect()) return;
+    let unwatch!: Cancel;
+    const upgraded = new Promise<void>((resolve) => {
+      const check = async () => (await areAllDirect()) && resolve();
+      unwatch = this.bus.watch(networkContract, 'links', () => void check());
+    });
+    await waitAtMost(this.platform.clock, connectTimeoutMs, upgraded);
+    unwatch();
+  }
+
+  /** Lists the members that have the engine or are loading it. */
+  async #survey(name: EngineName, waitsForChoice: boolean): Promise<Place[]> {
+    const asked = (await this.#possibleSources()).direct.map(async ({ peer }) => {
+      const options = { peer, timeoutMs: waitsForChoice ? 2 * surveyMsMax : surveyMsMax };
+      const request = { ...name, waitsForChoice };
+      const reply = await this.bus.ask(executorContract.getEngineTicket, request, options);
+      const ticket = reply.ok ? reply.value.body.ticket : null;
+      return ticket === null ? [] : [{ peer, ticket }];
+    });
     return (await Promise.all(asked)).flat();
   }
 
