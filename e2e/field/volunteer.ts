@@ -118,9 +118,11 @@ export class Volunteer {
   }
 
   async #load(navigate: () => Promise<unknown>): Promise<void> {
-    // A first visit fails while the server is down.
-    await expect(navigate).toPass({ timeout: pageLoadMsMax });
-    await this.#page.waitForFunction(() => globalThis.lull?.ready.then(() => true));
+    // A first visit fails if the server is down, or goes down before the page has all its code.
+    await expect(async () => {
+      await navigate();
+      await this.#page.waitForFunction(() => globalThis.lull?.ready.then(() => true));
+    }).toPass({ timeout: pageLoadMsMax });
     const { name, peer } = await this.#page.evaluate(async (limits) => {
       const { lull } = globalThis;
       if (lull.metrics().resources.consent !== true) await lull.donate(true, limits);
