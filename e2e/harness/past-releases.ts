@@ -9,7 +9,7 @@ import { cachedBuild } from './build-cache.ts';
 const root = fileURLToPath(new URL('../..', import.meta.url));
 const install = ['ci', '--include=dev', '--ignore-scripts', '--no-audit', '--no-fund'];
 
-/** The commit of 0.6.0. Replace it after each release. */
+/** The commit of 0.6.0. Replace it when `wireVersion` first rises after a later release. */
 export const lastRelease = '2277b811';
 
 export interface BuiltRelease {
