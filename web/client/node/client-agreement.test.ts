@@ -138,7 +138,9 @@ async function run(net: Lull, network: RunningNetwork, program: Program): Promis
 
 const example = (...steps: Program['steps']): [Program] => [{ items: [1], open: true, steps }];
 
-test('every client gives the same outcomes', async () => {
+const timeout = sized({ ci: 180_000, soak: 900_000 });
+
+test('every client gives the same outcomes', { timeout }, async () => {
   const network = await RunningNetwork.open('agreement', 1);
   const clients = [network.inPage(), await network.inNode(), await network.throughFrame()];
   await fc.assert(

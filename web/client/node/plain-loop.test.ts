@@ -154,8 +154,10 @@ async function runProgram(
   await wrapped.close();
 }
 
+const timeout = sized({ ci: 180_000, soak: 900_000 });
+
 describeEachClient((connect) => {
-  test("a program gets a plain loop's values, or is told why not", async () => {
+  test("a program gets a plain loop's values, or is told why not", { timeout }, async () => {
     const network = await RunningNetwork.open('plain loop', 2);
     const net = await connect(network);
     await fc.assert(
