@@ -349,6 +349,8 @@ test.each([
       run(async () => {
         const job = await submit({ name: 'a', runtime, code, args, inputs: { range: [0, 1] } });
         const draft = await toForm(job);
+        // Arguments that hold one object twice are a single placeholder, with nothing to edit.
+        fc.pre(!draft.args.startsWith('"<stored '));
         const edited = { ...draft, args: draft.args.replace('"n":1', '"n":2') };
         const checked = validateDraft(draftFromText(draftToText(edited)));
         const sent = async (value: unknown) => decodeUnconverted(await encodeWithFiles(value, 1e6));
