@@ -157,6 +157,8 @@ test('every client gives the same outcomes', { timeout }, async () => {
         example([['setLayers', 0], ['append', 1], ['appendResults', 0], ['close', 0]]),
         // prettier-ignore
         example([], [['pause', 0]], [['appendLong', 0], ['append', 1]], [['inputs', 2]], [['peek', 2]]),
+        // prettier-ignore
+        example([], [['close', 0], ['appendNothing', 0]]),
       ],
     },
   );

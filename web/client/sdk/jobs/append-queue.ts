@@ -25,6 +25,8 @@ const triesMax = 32;
 const batchItemsMax = 65_536;
 const storedWaitMs = 1_000;
 
+export const jobClosed = (): LullError => new LullError('job-ended', 'The job is closed.');
+
 interface OwnAppend {
   readonly input: JobInput;
   /** Null until the first append event is written. */
@@ -105,6 +107,8 @@ export class AppendQueue {
   }
 
   async #append(requests: readonly AppendRequest[]): Promise<void> {
+    // Input that was queued behind a close is neither checked nor uploaded.
+    if (this.#wantsClosed && !(await this.#detail()).open) throw jobClosed();
     const inputs =
       requests.length === 1
         ? requests[0]!.inputs
@@ -171,7 +175,7 @@ export class AppendQueue {
       if (next === undefined) return;
       if (!open) {
         await this.#dropPending();
-        throw new LullError('job-ended', 'The job is closed.');
+        throw jobClosed();
       }
       const writing = writeSetting(this.bus(), this.job(), {
         append: { after: tail, first: items, input: next.input },

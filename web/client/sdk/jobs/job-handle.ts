@@ -6,7 +6,7 @@ import { hasEnded } from '../../../protocol/jobs/terminal-states.ts';
 import type { JobSummary } from '../../../protocol/contracts/ledger.ts';
 import { failedRangesMax } from '../../../protocol/jobs/ledger-event.ts';
 import type { Range } from '../../../protocol/schemas.ts';
-import { AppendQueue } from './append-queue.ts';
+import { AppendQueue, jobClosed } from './append-queue.ts';
 import type { LayerSpec } from '../../api/layer-spec.ts';
 import { badInput, LullError, valueOf } from '../errors.ts';
 import { throwIfStopped } from '../results/collect.ts';
@@ -258,7 +258,7 @@ export class JobHandle extends JobView implements Job {
       if (isResultsInput(inputs) && this.open)
         await waitForEarlierJob(inputs, this.host.find, { id });
       throwIfStopped(this);
-      if (!this.open) throw new LullError('job-ended', 'The job is closed.');
+      if (!this.open) throw jobClosed();
       const appending = this.#appends.append(inputs);
       placed();
       return this.lifecycle.explainDelay(appending);
