@@ -64,9 +64,13 @@ export function JobDonorTable({
   );
 }
 
-function stateIn({ machines, extent }: Roster, identity: string): string {
+export function stateIn(
+  { machines, extent }: Pick<Roster, 'machines' | 'extent'>,
+  identity: string,
+): string {
   const theirs = machines.filter((machine) => machine.identity === identity);
   const machine = theirs.find(({ isDonor }) => isDonor) ?? theirs[0];
   if (machine === undefined) return extent === 'whole' ? 'offline' : 'not in this group';
-  return machine.state;
+  // A break between two parts would only flicker here, in a word that a newcomer has not met.
+  return machine.state === 'between parts' ? 'computing' : machine.state;
 }
