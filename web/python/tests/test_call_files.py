@@ -110,6 +110,7 @@ def test_no_refusal_advises_sharing_credentials(open_gateway, main):
         errors = [str(pool.submit(main.run, case).exception()) for case in cases]
     said = [("data/.env" in error, "shared=" in error) for error in errors]
     assert said == [(True, False), (True, False), (False, True)]
+    assert all("strict=False" in error for error in errors[:2])
 
 
 def test_without_mirror_an_absolute_path_has_only_its_last_name(open_gateway, main):

@@ -199,7 +199,10 @@ def _why_unlisted(entry: os.DirEntry[str], workspace: Workspace) -> _Difference 
 
 def _with_safe_advice(difference: _Difference, path: str) -> str:
     if difference in _REMEDIED_BY_SHARING and _CREDENTIAL_PATH.search(path.replace(os.sep, "/")):
-        return f"{difference.value.partition('. ')[0]}. Keep it private if it holds credentials."
+        return (
+            f"{difference.value.partition('. ')[0]}. Keep it private if it holds credentials, "
+            "and pass strict=False if the result does not depend on it."
+        )
     return difference.value
 
 
